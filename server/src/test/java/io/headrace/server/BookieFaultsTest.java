@@ -9,6 +9,7 @@ import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.server.node.ClusterNode;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -135,30 +136,13 @@ final class BookieFaultsTest {
     }
 
     private Server<ServerAddresses> startNode(String quorums) {
-        Server<ServerAddresses> node = ClusterNode.start(Settings.resolve(
-                Map.of(
-                        "data",
-                        directory.resolve("node").toString(),
-                        "zookeeper",
-                        zooKeeper.connectString(),
-                        "bookies",
-                        quorums,
-                        "session-timeout",
-                        "20s",
-                        "tier2",
-                        directory.resolve("tier2").toUri().toString(),
-                        "controller-port",
-                        "0",
-                        "store-port",
-                        "0",
-                        "http-port",
-                        "0",
-                        "bus-port",
-                        "0",
-                        "cluster-manager",
-                        "zookeeper"),
-                Map.of("HEADRACE_SEGMENTS_PARTITIONS", "4", "HEADRACE_STREAMS_PARTITIONS", "1"),
-                null));
+        ClusterSpec spec = ClusterSpec.defaults()
+                .withPartitions(4, 1)
+                .withQuorums(quorums)
+                .withoutHazelcast()
+                .with("session-timeout", "20s");
+        Server<ServerAddresses> node = ClusterNode.start(
+                Settings.resolve(spec.nodeSettings("node", directory, zooKeeper.connectString()), Map.of(), null));
         resources.push(node::stop);
         return node;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.server.cluster.FaultType.Layer;
+import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,10 @@ final class ClusterIT {
 
     @Test
     void survivesProcessAndNetworkFaults() throws Exception {
-        try (TestCluster cluster = TestCluster.start(temporary);
+        ClusterSpec spec =
+                ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).with("session-timeout", "4s");
+        try (TestCluster cluster = TestCluster.start(
+                        temporary, TestClusterNetwork.proxied(), ClusterSetup.of(spec, SharedStorage.Type.FILES));
                 HeadraceClient writeClient = cluster.connect();
                 HeadraceClient readClient = cluster.connect();
                 ClusterTraffic traffic = new ClusterTraffic(writeClient, readClient, List.of(), 1)) {
@@ -77,8 +81,11 @@ final class ClusterIT {
     void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
         FaultPlan plan =
                 FaultPlan.parse("corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode");
-        try (TestCluster cluster = start(plan, "2/2/2", SharedStorage.Type.HDFS_EC, "zookeeper");
+        ClusterSpec spec =
+                ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).withoutHazelcast();
+        try (TestCluster cluster = start(plan, spec, SharedStorage.Type.HDFS_EC);
                 FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
+
             campaign.run(plan, new Random(1), Duration.ofHours(1));
         }
     }
@@ -86,8 +93,11 @@ final class ClusterIT {
     @Test
     @Tag("soak")
     void growsFromThreeToSixNodesAndShrinksUnderLoad() throws Exception {
-        try (TestCluster cluster =
-                        TestCluster.start(temporary, TestClusterNetwork.direct(), ClusterSetup.growing(), 3);
+        try (TestCluster cluster = TestCluster.start(
+                        temporary,
+                        TestClusterNetwork.direct(),
+                        ClusterSetup.growing(ClusterSpec.defaults().withQuorums("2/2/2")),
+                        3);
                 HeadraceClient client = cluster.connect();
                 ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), 4)) {
             traffic.start();
@@ -120,7 +130,12 @@ final class ClusterIT {
         Random random = new Random(seed);
         FaultPlan plan = plan(random, storage);
         Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
-        try (TestCluster cluster = start(plan, quorums, storage, property("cluster-manager", "hazelcast"));
+        ClusterSpec spec = ClusterSpec.defaults()
+                .withPartitions(4, 1)
+                .withQuorums(quorums)
+                .with("cluster-manager", property("cluster-manager", "hazelcast"))
+                .with("session-timeout", property("session-timeout", "5s"));
+        try (TestCluster cluster = start(plan, spec, storage);
                 FaultCampaign campaign = new FaultCampaign(cluster, property("pravega", ""), ClusterIT::report)) {
             campaign.run(plan, random, Duration.ofMinutes(Integer.getInteger(PROPERTIES + "limit", 24 * 60)));
             campaign.exceedReplicationFactor();
@@ -142,22 +157,15 @@ final class ClusterIT {
                         && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
     }
 
-    private TestCluster start(FaultPlan plan, String quorums, SharedStorage.Type storage, String clusterManager)
-            throws Exception {
+    private TestCluster start(FaultPlan plan, ClusterSpec spec, SharedStorage.Type storage) throws Exception {
         ClusterSetup setup = new ClusterSetup(
                 TestMember.COUNT_PER_KIND,
-                quorums,
+                spec.with("tier2-delay", "5s"),
                 storage,
                 plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
-                List.of(
-                        "--cluster-manager",
-                        clusterManager,
-                        "--tier2-delay",
-                        "5s",
-                        "--session-timeout",
-                        property("session-timeout", "5s")),
-                List.of("--bookie-timeout", property("bookie-timeout", "6s")));
-        return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup, TestMember.COUNT_PER_KIND);
+                List.of("--bookie-timeout", property("bookie-timeout", "6s")),
+                "");
+        return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup);
     }
 
     private static String property(String name, String defaultValue) {

@@ -2,6 +2,7 @@
 package io.headrace.server.cluster;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.testkit.process.ClusterSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,10 @@ import java.util.stream.Collectors;
  * rows.
  */
 final class ClusterLatencyBenchmark {
+    /** The number of event loops follows the machine, as in production. */
+    private static final ClusterSpec SPEC =
+            ClusterSpec.defaults().withQuorums("2/2/2").with("event-loops", "");
+
     private static final int ROUNDS = 3;
     private static final int EVENT_BYTES = 100;
     private static final int EVENTS_PER_SECOND = 2_000;
@@ -40,7 +45,7 @@ final class ClusterLatencyBenchmark {
     /** Measures the effect of killing and draining each of three nodes, and then of adding three more. */
     private static void measureMembershipChanges(Path directory) throws Exception {
         try (TestCluster cluster =
-                        TestCluster.start(directory, TestClusterNetwork.direct(), ClusterSetup.growing(), 3);
+                        TestCluster.start(directory, TestClusterNetwork.direct(), ClusterSetup.growing(SPEC), 3);
                 HeadraceClient client = cluster.connect();
                 ConstantRateWriter writer =
                         ConstantRateWriter.start(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
@@ -85,9 +90,12 @@ final class ClusterLatencyBenchmark {
 
     /** Measures failover with a large log. */
     private static void measureLargeLogFailover(Path directory) throws Exception {
-        List<String> delayedTiering = List.of("--tier2-delay", "1h", "--tier2-lag-mib", "16384");
+        ClusterSpec delayedTiering =
+                SPEC.withPartitions(4, 1).with("tier2-delay", "1h").with("tier2-lag-mib", "16384");
         try (TestCluster cluster = TestCluster.start(
-                        directory, TestClusterNetwork.direct(), delayedTiering, TestMember.COUNT_PER_KIND);
+                        directory,
+                        TestClusterNetwork.direct(),
+                        ClusterSetup.of(delayedTiering, SharedStorage.Type.FILES));
                 HeadraceClient client = cluster.connect();
                 ConstantRateWriter writer = ConstantRateWriter.start(client, "long", EVENT_BYTES, EVENTS_PER_SECOND)) {
             List<Long> failoverMillis = new ArrayList<>();

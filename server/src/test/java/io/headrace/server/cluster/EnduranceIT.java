@@ -4,6 +4,7 @@ package io.headrace.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,10 +35,13 @@ final class EnduranceIT {
     /** The cache is small, so that it fills early. */
     private static final ClusterSetup SETUP = new ClusterSetup(
             TestMember.COUNT_PER_KIND,
-            "2/2/2",
+            ClusterSpec.defaults()
+                    .withQuorums("2/2/2")
+                    .withPartitions(4, 1)
+                    .with("cache-mib", "16")
+                    .with("tier2-delay", "5s"),
             SharedStorage.Type.FILES,
             false,
-            List.of("--cache-mib", "16", "--tier2-delay", "5s"),
             List.of(),
             ProcessUsage.JAVA_OPTION);
 
@@ -53,7 +57,7 @@ final class EnduranceIT {
 
     @Test
     void keepsResourceUsageFlatUnderMixedWorkload() throws Exception {
-        try (TestCluster cluster = TestCluster.start(temporary, TestClusterNetwork.direct(), SETUP, SETUP.nodes());
+        try (TestCluster cluster = TestCluster.start(temporary, TestClusterNetwork.direct(), SETUP);
                 HeadraceClient client = cluster.connect();
                 EventClient webSocket = new WebSocketEventClient(cluster.gateways());
                 ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(webSocket), SLOWDOWN)) {

@@ -91,7 +91,8 @@ final class HealthProbe {
         return true;
     }
 
-    private JsonObject get(URI node) throws IOException, InterruptedException {
+    /** Returns the health report of a node. */
+    JsonObject get(URI node) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(node.resolve("/health"))
                 .timeout(Duration.ofMinutes(1))
                 .build();

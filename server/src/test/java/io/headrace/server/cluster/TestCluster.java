@@ -16,6 +16,7 @@ import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;
 import io.headrace.server.health.PendingMoves;
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ServerProcess;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
@@ -51,9 +52,7 @@ import org.jspecify.annotations.Nullable;
 /** A local multi-process cluster: three ZooKeeper servers, three nodes, bookies, and optionally HDFS. */
 final class TestCluster implements AutoCloseable {
     private static final List<String> PORT_OPTIONS =
-            List.of("--controller-port", "--store-port", "--http-port", "--bus-port", "--hazelcast-port");
-
-    private static final List<String> SHORT_SESSIONS = List.of("--session-timeout", "4s");
+            ClusterSpec.PORTS.stream().map(port -> "--" + port).toList();
 
     private static final int CONTROLLER = 0;
     private static final int HTTP = 2;
@@ -103,27 +102,12 @@ final class TestCluster implements AutoCloseable {
         return chosen;
     }
 
-    /** Starts a cluster with short node sessions and blocks until it is ready. */
-    static TestCluster start(Path directory) throws Exception {
-        return start(directory, TestClusterNetwork.proxied(), SHORT_SESSIONS, TestMember.COUNT_PER_KIND);
+    /** Starts all members of a cluster and blocks until it is ready. */
+    static TestCluster start(Path directory, TestClusterNetwork network, ClusterSetup setup) throws Exception {
+        return start(directory, network, setup, setup.nodes());
     }
 
-    /**
-     * Starts a cluster and blocks until it is ready.
-     *
-     * @param nodeOptions options for {@code headrace server}
-     * @param nodes the number of nodes to start; the rest can be started later
-     */
-    static TestCluster start(Path directory, TestClusterNetwork network, List<String> nodeOptions, int nodes)
-            throws Exception {
-        return start(
-                directory,
-                network,
-                new ClusterSetup(
-                        TestMember.COUNT_PER_KIND, "2/2/2", SharedStorage.Type.FILES, false, nodeOptions, List.of()),
-                nodes);
-    }
-
+    /** Starts a cluster with only its first {@code nodes} nodes; the rest can be started later. */
     static TestCluster start(Path directory, TestClusterNetwork network, ClusterSetup setup, int nodes)
             throws Exception {
         TestCluster cluster = new TestCluster(directory, network, setup);
@@ -361,20 +345,12 @@ final class TestCluster implements AutoCloseable {
                 "--advertised-host",
                 node.host(),
                 "--tier2",
-                tier2(),
-                "--bookies",
-                setup.quorums()));
+                tier2()));
         for (int i = 0; i < PORT_OPTIONS.size(); i++) {
             arguments.add(PORT_OPTIONS.get(i));
             arguments.add(Integer.toString(port(node, i)));
         }
-        arguments.addAll(setup.nodeOptions());
-        if (!arguments.contains("--segments-partitions")) {
-            arguments.addAll(List.of("--segments-partitions", "4"));
-        }
-        if (!arguments.contains("--streams-partitions")) {
-            arguments.addAll(List.of("--streams-partitions", "1"));
-        }
+        arguments.addAll(ClusterSpec.toOptions(setup.spec().deviations()));
         return arguments;
     }
 

@@ -51,7 +51,7 @@ final class ApplicationBusTest {
 
     @Test
     void servesClientsDuringHazelcastOutagesAndApplicationsAfterwards(@TempDir Path directory) throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             try (FaultProxy occupant = FaultProxy.at(LOOPBACK, TestPorts.next())) {
                 occupant.rejectConnections(true);

@@ -131,14 +131,24 @@ final class ClusterNodeTest {
             TestEnsemble ensemble, Path data, Path storage, Map<String, String> environment) {
         return ClusterNode.start(Settings.resolve(
                 Map.of(
-                        "data", data.toString(),
-                        "zookeeper", ensemble.connectString(),
-                        "bookies", "1/1/1",
-                        "tier2", storage.toUri().toString(),
-                        "controller-port", "0",
-                        "store-port", "0",
-                        "http-port", "0",
-                        "bus-port", "0"),
+                        "data",
+                        data.toString(),
+                        "zookeeper",
+                        ensemble.connectString(),
+                        "bookies",
+                        "1/1/1",
+                        "tier2",
+                        storage.toUri().toString(),
+                        "controller-port",
+                        "0",
+                        "store-port",
+                        "0",
+                        "http-port",
+                        "0",
+                        "bus-port",
+                        "0",
+                        "cluster-manager",
+                        "zookeeper"),
                 environment,
                 null));
     }

@@ -31,7 +31,7 @@ final class ClusterRebuildTest {
 
     @BeforeEach
     void writeHundredEvents() throws Exception {
-        cluster = new InProcessCluster(directory);
+        cluster = new InProcessCluster(directory, InProcessCluster.SMALL);
         rebuild = "cluster rebuild --bookies 1/1/1 --tier2 " + cluster.tier2.toUri();
         cluster.startEnsemble();
         cluster.startNode();

@@ -32,7 +32,7 @@ final class ClusterStatusTest {
 
     @Test
     void reportsPartitionThatAnotherNodeCannotOpen() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             cluster.startNode();
             cluster.createStream("s/a");

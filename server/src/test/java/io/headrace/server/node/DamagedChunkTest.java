@@ -52,7 +52,7 @@ final class DamagedChunkTest {
 
     @BeforeEach
     void writeAndFlipBit() throws Exception {
-        cluster = new InProcessCluster(directory);
+        cluster = new InProcessCluster(directory, InProcessCluster.SMALL);
         cluster.startEnsemble();
         cluster.startNode();
         cluster.createStream(STREAM);

@@ -17,7 +17,7 @@ final class HdfsClusterTest {
     @Test
     void newNodeServesEventsFromHdfsAndBookKeeper() throws Exception {
         try (HdfsProcess hdfs = new HdfsProcess(directory.resolve("hdfs"));
-                InProcessCluster cluster = new InProcessCluster(directory)) {
+                InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             hdfs.run(HdfsProcess.Command.AWAIT_READY);
             String tier2 = hdfs.address().resolve("headrace").toString();

@@ -10,7 +10,7 @@ import io.headrace.server.Server;
 import io.headrace.server.launch.Main;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
-import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ClusterSpec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,19 +34,29 @@ import org.jspecify.annotations.Nullable;
 
 /** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
 final class InProcessCluster implements AutoCloseable {
+    /** Starts quickly, and moves data to long-term storage almost immediately. */
+    static final ClusterSpec SMALL = ClusterSpec.defaults()
+            .withPartitions(2, 1)
+            .withQuorums("1/1/1")
+            .withoutHazelcast()
+            .with("tier2-delay", "100ms");
+
     final Path tier2;
 
     /** Holds the ZooKeeper and bookie data. */
     final Path ensembleDirectory;
 
     private final Path directory;
+    private final ClusterSpec spec;
     private final List<Server<ServerAddresses>> nodes = new ArrayList<>();
     private @Nullable TestEnsemble ensemble;
 
     /** The result of a command. {@code output} combines standard output and standard error. */
     record Result(int exitCode, String output) {}
 
-    InProcessCluster(Path directory) {
+    InProcessCluster(Path directory, ClusterSpec spec) {
+        assertThat(spec.ensembleSize()).as("ensemble size with one bookie").isOne();
+        this.spec = spec;
         this.directory = directory;
         this.tier2 = directory.resolve("tier2");
         this.ensembleDirectory = directory.resolve("ensemble");
@@ -63,27 +73,7 @@ final class InProcessCluster implements AutoCloseable {
     /** @param overrides alternating setting names and values */
     ServerAddresses startNode(String... overrides) {
         String id = "node-" + nodes.size();
-        Map<String, String> options = new HashMap<>(Map.of(
-                "data",
-                directory.resolve(id).toString(),
-                "node",
-                id,
-                "zookeeper",
-                zooKeeper(),
-                "bookies",
-                "1/1/1",
-                "tier2",
-                tier2.toUri().toString(),
-                "tier2-delay",
-                "100ms",
-                "streams-partitions",
-                "1",
-                "segments-partitions",
-                "2"));
-        for (String listener : List.of("controller", "store", "http", "bus")) {
-            options.put(listener + "-port", Integer.toString(TestPorts.next()));
-        }
-        options.put("cluster-manager", "zookeeper"); // starts faster
+        Map<String, String> options = spec.nodeSettings(id, directory, zooKeeper());
         for (int i = 0; i < overrides.length; i += 2) {
             options.put(overrides[i], overrides[i + 1]);
         }

@@ -34,7 +34,7 @@ final class LoadBalancingTest {
 
     @Test
     void movesBusyPartitionToIdleNodeAndReportsTheReason() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             for (int i = 0; i < 2; i++) {
                 cluster.startNode(
@@ -69,7 +69,7 @@ final class LoadBalancingTest {
 
     @Test
     void staysReadyWhileTakingOverPartitions() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             URI health = URI.create(
                     "http://" + cluster.startNode("segments-partitions", "32").http() + "/health");

@@ -23,7 +23,7 @@ final class MetadataRollbackTest {
 
     @Test
     void nodeRejectsOlderZooKeeperDataAndChangesNothing() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
             cluster.startEnsemble();
             cluster.startNode();
             cluster.createStream("s/a");

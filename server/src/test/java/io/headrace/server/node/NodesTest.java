@@ -18,7 +18,7 @@ import io.headrace.server.launch.ClusterOperations;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.FaultProxy;
-import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.reactivex.rxjava3.core.Flowable;
@@ -33,7 +33,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -83,26 +82,12 @@ final class NodesTest {
     }
 
     private Map<String, String> options(String id) {
-        Map<String, String> options = new HashMap<>(Map.of(
-                "data",
-                directory.resolve(id).toString(),
-                "node",
-                id,
-                "zookeeper",
-                zooKeeper,
-                "tier2",
-                directory.resolve("tier2").toUri().toString(),
-                "bookies",
-                "1/1/1",
-                "session-timeout",
-                "4s",
-                "cluster-manager",
-                "zookeeper"));
-        options.putAll(Map.of("segments-partitions", "4", "streams-partitions", "1"));
-        for (String listener : LISTENERS) {
-            options.put(listener + "-port", Integer.toString(TestPorts.next()));
-        }
-        return options;
+        return ClusterSpec.defaults()
+                .withPartitions(4, 1)
+                .withQuorums("1/1/1")
+                .withoutHazelcast()
+                .with("session-timeout", "4s")
+                .nodeSettings(id, directory, zooKeeper);
     }
 
     private static Node start(Map<String, String> options) {

@@ -13,6 +13,8 @@ import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.connector.ConnectionOptions;
 import io.headrace.connector.SharedClient;
+import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.ProcessCluster;
 import io.reactivex.rxjava3.core.Flowable;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -49,21 +51,34 @@ final class SourceNodeOutageIT {
     @Test
     void readsAvailableSegmentsWhileNodeIsDown(@TempDir Path directory) throws Exception {
         StreamName stream = StreamName.of("shop/orders");
-        try (TwoNodeProcessCluster cluster = TwoNodeProcessCluster.start(directory);
-                SharedClient shared = SharedClient.of(ConnectionOptions.of(cluster.controller()))) {
+        // Failover starts only after the session expires, and this is the longest that ZooKeeper allows.
+        ClusterSpec spec = ClusterSpec.defaults()
+                .withPartitions(4, 1)
+                .withQuorums("1/1/1")
+                .withoutHazelcast()
+                .with("session-timeout", "20s");
+        try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
+                SharedClient shared = SharedClient.of(
+                        ConnectionOptions.of(cluster.controller().toString()))) {
+            cluster.command("rebalance");
             HeadraceClient client = shared.client();
             Map<Long, List<String>> written = write(client, stream);
-            cluster.killSegmentsNode();
+            int segmentsNode = cluster.command("status")
+                            .lines()
+                            .anyMatch(line -> line.startsWith("node-0 ") && line.contains("streams-"))
+                    ? 1
+                    : 0;
+            cluster.nodes().get(segmentsNode).kill();
             Set<Long> reachable = reachable(client.administration(), stream);
             assertThat(reachable).hasSizeBetween(1, SEGMENTS - 1);
-            JobClient job = run(cluster.controller(), stream);
+            JobClient job = run(cluster.controller().toString(), stream);
             await(reachable.stream()
                     .flatMap(segment -> written.getOrDefault(segment, List.of()).stream())
                     .toList());
             System.out.println(
                     "Received " + JobOutputCollector.records(OUTPUT_NAME).size() + " of " + EVENTS
                             + " events while a node was down");
-            cluster.restart();
+            cluster.restart(segmentsNode);
             await(written.values().stream().flatMap(List::stream).toList());
             assertThat(JobOutputCollector.records(OUTPUT_NAME)).hasSize(EVENTS);
             job.cancel().get(HANG_SECONDS, TimeUnit.SECONDS);

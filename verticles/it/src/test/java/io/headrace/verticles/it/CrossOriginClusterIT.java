@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.server.security.ClusterSecurity;
-import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.Json;
 import java.io.IOException;
@@ -16,11 +17,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -64,12 +62,8 @@ final class CrossOriginClusterIT {
         rules = Files.writeString(temporary.resolve("rules"), OPERATOR_RULE + GUEST_RULE);
         certificate = ClusterSecurity.prepare(temporary.resolve("security"), List.of("127.0.0.1"));
 
-        String port = freePort();
-        String zooKeeper = "127.0.0.1:" + port;
-        launch("zookeeper", "zookeeper", Map.of("port", port)).awaitReady();
-        launch("bookie", "bookie", Map.of("port", freePort(), "zookeeper", zooKeeper))
-                .awaitReady();
-        nodes = List.of(launchNode("a", zooKeeper, site), launchNode("b", zooKeeper, site));
+        nodes = closeLater(ProcessCluster.start(spec(site), 2, temporary, temporary))
+                .nodes();
         List<String> urls = nodes.stream()
                 .map(node -> "https://" + node.awaitReady().http())
                 .toList();
@@ -194,34 +188,17 @@ final class CrossOriginClusterIT {
         return ((Number) Objects.requireNonNull(page.evaluate(script), script)).longValue();
     }
 
-    private ServerProcess launchNode(String name, String zooKeeper, PageServer site) {
-        Map<String, String> settings = new HashMap<>();
-        settings.put("node", name);
-        settings.put("zookeeper", zooKeeper);
-        settings.put("bookies", "1/1/1");
-        settings.put("tier2", temporary.resolve("tier2").toUri().toString());
-        settings.put("segments-partitions", "4");
-        settings.put("streams-partitions", "1");
-        settings.put("http-origins", site.origin());
-        settings.put("oidc-issuer", OpenIdProvider.ISSUER);
-        settings.put("oidc-audience", OpenIdProvider.AUDIENCE);
-        settings.put("oidc-keys", provider.jwksUrl());
-        settings.put("oidc-rules", rules.toString());
-        List.of("controller-port", "store-port", "http-port", "bus-port")
-                .forEach(port -> settings.put(port, freePort()));
-        return launch("server", name, settings);
-    }
-
-    private ServerProcess launch(String command, String name, Map<String, String> settings) {
-        List<String> arguments = new ArrayList<>(
-                List.of(command, "--data", temporary.resolve(name).toString()));
-        arguments.addAll(List.of("--security", "on", "--cluster-certificate", certificate.toString()));
-        settings.forEach((key, value) -> arguments.addAll(List.of("--" + key, value)));
-        return closeLater(ServerProcess.start(temporary, arguments.toArray(String[]::new)));
-    }
-
-    private static String freePort() {
-        return Integer.toString(TestPorts.next(1));
+    private ClusterSpec spec(PageServer site) {
+        return ClusterSpec.defaults()
+                .withPartitions(4, 1)
+                .withQuorums("1/1/1")
+                .with("security", "on")
+                .with("cluster-certificate", certificate.toString())
+                .with("http-origins", site.origin())
+                .with("oidc-issuer", OpenIdProvider.ISSUER)
+                .with("oidc-audience", OpenIdProvider.AUDIENCE)
+                .with("oidc-keys", provider.jwksUrl())
+                .with("oidc-rules", rules.toString());
     }
 
     private <T extends AutoCloseable> T closeLater(T resource) {
