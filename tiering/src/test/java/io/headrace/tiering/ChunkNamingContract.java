@@ -67,7 +67,7 @@ abstract class ChunkNamingContract extends ChunkWritingContract {
             assertFails(Kind.BAD_REQUEST, () -> chunks.length(bad));
             assertFails(Kind.BAD_REQUEST, () -> chunks.seal(bad));
             assertFails(Kind.BAD_REQUEST, () -> chunks.delete(bad));
-            assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("m"), List.of(new ChunkSlice(bad, 1))));
+            assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("m.rec"), List.of(new ChunkSlice(bad, 1))));
         }
         assertFails(Kind.BAD_REQUEST, () -> chunks.page("a", null, 10));
         assertFails(Kind.BAD_REQUEST, () -> chunks.page("a//", null, 10));

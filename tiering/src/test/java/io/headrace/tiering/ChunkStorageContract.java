@@ -32,54 +32,58 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
         List<ChunkSlice> sources = new ArrayList<>();
         byte[][] parts = new byte[lengths.length][];
         for (int i = 0; i < lengths.length; i++) {
-            chunks.put(name("source #" + i), SeededBytes.of(i, lengths[i]));
-            sources.add(new ChunkSlice(name("source #" + i), sliceLengths[i]));
+            chunks.put(name("source #" + i + ".rec"), SeededBytes.of(i, lengths[i]));
+            sources.add(new ChunkSlice(name("source #" + i + ".rec"), sliceLengths[i]));
             parts[i] = SeededBytes.of(i, sliceLengths[i]);
         }
         byte[] expected = SeededBytes.concat(parts);
-        assertThat(chunks.merge(name("target"), sources)).isEqualTo(expected.length);
-        assertThat(chunks.read(name("target"), 0, expected.length)).isEqualTo(expected);
-        assertThat(chunks.length(name("target"))).isEqualTo(expected.length);
-        boolean consumed = chunks.storage().traits().mergeConsumesSources();
+        assertThat(chunks.merge(name("target.rec"), sources)).isEqualTo(expected.length);
+        assertThat(chunks.read(name("target.rec"), 0, expected.length)).isEqualTo(expected);
         for (ChunkSlice source : sources) {
-            assertThat(chunks.exists(source.chunk())).isNotEqualTo(consumed);
+            assertThat(chunks.exists(source.chunk())).isTrue();
         }
         // Retry as if the response had been lost, then attempt a different merge with the same target name.
-        assertThat(newClient().merge(name("target"), sources)).isEqualTo(expected.length);
-        chunks.put(name("other"), SeededBytes.of(9, 50));
+        if (chunks.storage().traits().readableBeforeSeal()) {
+            assertFails(Kind.ALREADY_EXISTS, () -> newClient().merge(name("target.rec"), sources));
+        } else {
+            assertThat(newClient().merge(name("target.rec"), sources)).isEqualTo(expected.length);
+        }
+        chunks.put(name("other.rec"), SeededBytes.of(9, 50));
         assertFails(
-                Kind.ALREADY_EXISTS, () -> chunks.merge(name("target"), List.of(new ChunkSlice(name("other"), 50))));
-        assertThat(chunks.read(name("target"), 0, expected.length)).isEqualTo(expected);
+                Kind.ALREADY_EXISTS,
+                () -> chunks.merge(name("target.rec"), List.of(new ChunkSlice(name("other.rec"), 50))));
+        assertThat(chunks.read(name("target.rec"), 0, expected.length)).isEqualTo(expected);
     }
 
     @Test
     void mergesEmptySliceIntoEmptyChunk() {
         TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().merges()).isTrue();
-        chunks.put(name("a"), SeededBytes.of(1, 10));
-        assertThat(chunks.merge(name("empty"), List.of(new ChunkSlice(name("a"), 0))))
+        chunks.put(name("a.rec"), SeededBytes.of(1, 10));
+        assertThat(chunks.merge(name("empty.rec"), List.of(new ChunkSlice(name("a.rec"), 0))))
                 .isZero();
-        assertThat(chunks.length(name("empty"))).isZero();
+        assertThat(chunks.exists(name("empty.rec"))).isTrue();
     }
 
     @Test
     void rejectsInvalidMerges() {
         TestChunkClient chunks = newClient();
         assumeThat(chunks.storage().traits().merges()).isTrue();
-        chunks.put(name("a"), SeededBytes.of(1, 10));
-        chunks.put(name("b"), SeededBytes.of(2, 10));
-        chunks.put(name("x/c"), SeededBytes.of(3, 10));
-        ChunkSlice a = new ChunkSlice(name("a"), 10);
-        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of()));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of(a, a)));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("a"), List.of(a)));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("x/c"), 10))));
-        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("b"), -1))));
-        assertFails(Kind.NOT_FOUND, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("none"), 1))));
-        assertFails(Kind.INVALID_OFFSET, () -> chunks.merge(name("t"), List.of(a, new ChunkSlice(name("b"), 11))));
-        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
-        assertThat(chunks.read(name("b"), 0, 10)).isEqualTo(SeededBytes.of(2, 10));
-        assertThat(chunks.exists(name("t"))).isFalse();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 10));
+        chunks.put(name("b.rec"), SeededBytes.of(2, 10));
+        chunks.put(name("x/c.rec"), SeededBytes.of(3, 10));
+        ChunkSlice a = new ChunkSlice(name("a.rec"), 10);
+        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t.rec"), List.of()));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t.rec"), List.of(a, a)));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("a.rec"), List.of(a)));
+        assertFails(
+                Kind.BAD_REQUEST, () -> chunks.merge(name("t.rec"), List.of(a, new ChunkSlice(name("x/c.rec"), 10))));
+        assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("t.rec"), List.of(a, new ChunkSlice(name("b.rec"), -1))));
+        assertFails(Kind.NOT_FOUND, () -> chunks.merge(name("t.rec"), List.of(a, new ChunkSlice(name("none.rec"), 1))));
+        assertFails(Kind.CORRUPT, () -> chunks.merge(name("t.rec"), List.of(a, new ChunkSlice(name("b.rec"), 11))));
+        assertThat(chunks.read(name("a.rec"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+        assertThat(chunks.read(name("b.rec"), 0, 10)).isEqualTo(SeededBytes.of(2, 10));
+        assertThat(chunks.exists(name("t.rec"))).isFalse();
     }
 
     @Test
@@ -117,29 +121,30 @@ public abstract class ChunkStorageContract extends ChunkChecksumContract {
         TestChunkClient chunks = newClient();
         int block = chunks.storage().traits().readableBeforeSeal() ? 50_000 : writeSize(chunks);
         long acknowledged;
-        try (WriterProcess writer = WriterProcess.start(address(), name("a"), block, properties())) {
+        try (WriterProcess writer = WriterProcess.start(address(), name("a.rec"), block, properties())) {
             writer.awaitAcknowledged(3L * block);
             acknowledged = Math.max(3L * block, writer.kill());
         }
         if (!chunks.storage().traits().readableBeforeSeal()) {
-            assertThat(chunks.exists(name("a"))).isFalse();
-            chunks.delete(name("a"));
-            chunks.put(name("a"), SeededBytes.of(5, 5));
-            assertThat(chunks.read(name("a"), 0, 5)).isEqualTo(SeededBytes.of(5, 5));
+            assertThat(chunks.exists(name("a.rec"))).isFalse();
+            chunks.delete(name("a.rec"));
+            chunks.put(name("a.rec"), SeededBytes.of(5, 5));
+            assertThat(chunks.read(name("a.rec"), 0, 5)).isEqualTo(SeededBytes.of(5, 5));
             return;
         }
-        assertThat(chunks.length(name("a"))).isGreaterThanOrEqualTo(acknowledged);
-        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks.create(name("a")));
-        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("a"), new byte[0]));
+        assertThat(chunks.length(name("a.rec"))).isGreaterThanOrEqualTo(acknowledged);
+        assertThat(chunks.read(name("a.rec"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.create(name("a.rec")));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("a.rec"), new byte[0]));
 
-        assertThat(chunks.seal(name("a"))).isGreaterThanOrEqualTo(acknowledged);
-        assertThat(chunks.read(name("a"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
-        assertThat(chunks.merge(name("merged"), List.of(new ChunkSlice(name("a"), acknowledged - 1))))
+        assertThat(chunks.seal(name("a.rec"))).isGreaterThanOrEqualTo(acknowledged);
+        assertThat(chunks.read(name("a.rec"), 0, (int) acknowledged)).isEqualTo(SeededBytes.of(0, (int) acknowledged));
+        assertThat(chunks.merge(name("merged.rec"), List.of(new ChunkSlice(name("a.rec"), acknowledged - 1))))
                 .isEqualTo(acknowledged - 1);
-        assertThat(chunks.length(name("merged"))).isEqualTo(acknowledged - 1);
-        chunks.delete(name("a"));
-        assertThat(chunks.exists(name("a"))).isFalse();
+        assertThat(chunks.read(name("merged.rec"), 0, (int) acknowledged - 1))
+                .isEqualTo(SeededBytes.of(0, (int) acknowledged - 1));
+        chunks.delete(name("a.rec"));
+        assertThat(chunks.exists(name("a.rec"))).isFalse();
     }
 
     @Test

@@ -124,41 +124,31 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
         assertThat(owner.read(name("a"), 0, 3 * MIB / 2)).isEqualTo(SeededBytes.of(1, 3 * MIB / 2));
     }
 
-    /**
-     * Starts from the intermediate states of a merge: an empty target, an open source and a source longer than its
-     * slice.
-     */
     @Test
-    void completesInterruptedMergeOnRetry() throws IOException {
+    void repeatsInterruptedMergeUnderNewName() throws IOException {
         TestChunkClient chunks = newClient();
-        chunks.put(name("a"), SeededBytes.of(1, MIB + 10));
-        TestChunkClient.Writer writer = chunks.create(name("b"));
-        writer.write(0, SeededBytes.of(2, 1_000));
-        hdfs.client().create(file(name("target")), false).close();
+        chunks.put(name("a.rec"), SeededBytes.of(1, MIB + 10));
+        chunks.create(name("b.rec")).write(0, SeededBytes.of(2, 1_000));
+        hdfs.client().create(file(name("interrupted.rec")), false).close();
 
-        List<ChunkSlice> sources = List.of(new ChunkSlice(name("a"), MIB), new ChunkSlice(name("b"), 900));
-        assertThat(chunks.merge(name("target"), sources)).isEqualTo(MIB + 900);
-        assertThat(chunks.read(name("target"), 0, MIB)).isEqualTo(SeededBytes.of(1, MIB));
-        assertThat(chunks.read(name("target"), MIB, 900)).isEqualTo(SeededBytes.of(2, 900));
-        assertThat(chunks.exists(name("a"))).isFalse();
-        assertThat(chunks.exists(name("b"))).isFalse();
-        assertThat(chunks.merge(name("target"), sources)).isEqualTo(MIB + 900);
+        List<ChunkSlice> sources = List.of(new ChunkSlice(name("a.rec"), MIB), new ChunkSlice(name("b.rec"), 900));
+        assertFails(Kind.ALREADY_EXISTS, () -> chunks.merge(name("interrupted.rec"), sources));
+        assertThat(chunks.merge(name("target.rec"), sources)).isEqualTo(MIB + 900);
+        assertThat(chunks.read(name("target.rec"), 0, MIB)).isEqualTo(SeededBytes.of(1, MIB));
+        assertThat(chunks.read(name("target.rec"), MIB, 900)).isEqualTo(SeededBytes.of(2, 900));
     }
 
-    /** The NameNode does not concatenate files that are part of a snapshot. */
     @Test
-    void rejectsMergeOfChunksInSnapshot() throws IOException {
+    void mergesChunksInSnapshot() throws IOException {
         TestChunkClient chunks = newClient();
-        chunks.put(name("a"), SeededBytes.of(1, 1_000));
-        chunks.put(name("b"), SeededBytes.of(2, 500));
+        chunks.put(name("a.rec"), SeededBytes.of(1, 1_000));
+        chunks.put(name("b.rec"), SeededBytes.of(2, 500));
         hdfs.client().allowSnapshot(file(directory));
         hdfs.client().createSnapshot(file(directory), "backup");
-        List<ChunkSlice> sources = List.of(new ChunkSlice(name("a"), 1_000), new ChunkSlice(name("b"), 500));
-        assertFails(Kind.REFUSED, () -> chunks.merge(name("target"), sources));
-        assertThat(chunks.read(name("a"), 0, 1_000)).isEqualTo(SeededBytes.of(1, 1_000));
-        assertThat(chunks.read(name("b"), 0, 500)).isEqualTo(SeededBytes.of(2, 500));
+        List<ChunkSlice> sources = List.of(new ChunkSlice(name("a.rec"), 1_000), new ChunkSlice(name("b.rec"), 500));
+        assertThat(chunks.merge(name("target.rec"), sources)).isEqualTo(1_500);
+        assertThat(chunks.read(name("target.rec"), 1_000, 500)).isEqualTo(SeededBytes.of(2, 500));
         hdfs.client().deleteSnapshot(file(directory), "backup");
-        assertThat(chunks.merge(name("target"), sources)).isEqualTo(1_500);
     }
 
     @Test

@@ -126,13 +126,13 @@ final class KerberosTest {
     void keepsWorkingAfterFirstTicketExpires() {
         try (ChunkStorage storage = openWith(keytab("headrace"));
                 ChunkStorage second = openWith(keytab("headrace"))) {
-            TestChunkClient.Writer writer = new TestChunkClient(storage, loop).create("a");
+            TestChunkClient.Writer writer = new TestChunkClient(storage, loop).create("a.rec");
             writer.write(0, SeededBytes.of(1, 100));
             Instant expiry = Instant.now().plusSeconds(TICKET_SECONDS + 1);
             eventually("the first ticket has expired", () -> Instant.now().isAfter(expiry));
             writer.write(100, SeededBytes.of(1, 100, 100));
             writer.seal();
-            assertThat(new TestChunkClient(second, loop).read("a", 0, 200)).isEqualTo(SeededBytes.of(1, 200));
+            assertThat(new TestChunkClient(second, loop).read("a.rec", 0, 200)).isEqualTo(SeededBytes.of(1, 200));
             assertThatThrownBy(() -> open("?conf=" + directory + "&principal=hdfs/localhost&keytab=" + keytab("hdfs")))
                     .hasMessageContaining("already logged in as headrace@");
         }

@@ -42,7 +42,8 @@ final class ProductionHdfsTest {
     private static final int MIB = 1 << 20;
     private static final String POLICY = "XOR-2-1-1024k";
     private static final String KEY = "zone-key";
-    private static final List<ChunkSlice> SOURCES = List.of(new ChunkSlice("a", 70_000), new ChunkSlice("b", 500));
+    private static final List<ChunkSlice> SOURCES =
+            List.of(new ChunkSlice("a.rec", 70_000), new ChunkSlice("b.rec", 500));
 
     @TempDir
     static java.nio.file.Path temporary;
@@ -114,24 +115,25 @@ final class ProductionHdfsTest {
 
     /** A second client takes over a chunk that its writer never closed, as after a crash. */
     private void assertWriteSurvivesCrash(TestChunkClient chunks, Path directory) {
-        chunks.create("open").write(0, SeededBytes.of(1, 1_001));
+        chunks.create("open.rec").write(0, SeededBytes.of(1, 1_001));
         TestChunkClient successor = open(directory);
-        assertThat(successor.read("open", 0, 1_001)).isEqualTo(SeededBytes.of(1, 1_001));
-        assertThat(successor.seal("open")).isEqualTo(1_001);
+        assertThat(successor.read("open.rec", 0, 1_001)).isEqualTo(SeededBytes.of(1, 1_001));
+        assertThat(successor.seal("open.rec")).as("stored length, with headers").isGreaterThan(1_001);
+        assertThat(open(directory).read("open.rec", 0, 1_001)).isEqualTo(SeededBytes.of(1, 1_001));
     }
 
     @Test
     void syncsWritesAfterErasureCodingPolicyIsSet() throws IOException {
         Path directory = directory("coded", 10_240);
         TestChunkClient chunks = open(directory);
-        chunks.put("before", SeededBytes.of(1, 10));
+        chunks.put("before.rec", SeededBytes.of(1, 10));
         admin.setErasureCodingPolicy(directory, POLICY);
         assertWriteSurvivesCrash(chunks, directory);
     }
 
     @Test
     void rejectsFileThatCannotSync() throws IOException {
-        Path file = new Path(directory("unsynced", 10_240), "a");
+        Path file = new Path(directory("unsynced", 10_240), "a.rec");
         HdfsDataOutputStream striped = (HdfsDataOutputStream)
                 admin.createFile(file).ecPolicyName(POLICY).build();
         assertThatThrownBy(() -> new HdfsChunk(admin, file, striped))
@@ -142,39 +144,33 @@ final class ProductionHdfsTest {
     @Test
     void continuesOpenChunkAfterNameNodeFailover() throws IOException {
         TestChunkClient chunks = open(directory("failover", 10_240));
-        TestChunkClient.Writer writer = chunks.create("a");
+        TestChunkClient.Writer writer = chunks.create("a.rec");
         writer.write(0, SeededBytes.of(1, 1_000));
         cluster.transitionToStandby(0);
         cluster.transitionToActive(1);
         writer.write(1_000, SeededBytes.of(1, 1_000, 69_000));
         writer.seal();
-        chunks.put("b", SeededBytes.of(2, 500));
+        chunks.put("b.rec", SeededBytes.of(2, 500));
         assertMerges(chunks);
     }
 
     private static void assertMerges(TestChunkClient chunks) {
-        assertThat(chunks.merge("merged", SOURCES)).isEqualTo(70_500);
-        assertThat(chunks.merge("merged", SOURCES)).as("repeated").isEqualTo(70_500);
-        assertThat(chunks.read("merged", 0, 70_000)).isEqualTo(SeededBytes.of(1, 70_000));
-        assertThat(chunks.read("merged", 70_000, 500)).isEqualTo(SeededBytes.of(2, 500));
-        assertThat(chunks.exists("a")).isFalse();
-        assertThat(chunks.exists("b")).isFalse();
+        assertThat(chunks.merge("merged.rec", SOURCES)).isEqualTo(70_500);
+        assertThat(chunks.read("merged.rec", 0, 70_000)).isEqualTo(SeededBytes.of(1, 70_000));
+        assertThat(chunks.read("merged.rec", 70_000, 500)).isEqualTo(SeededBytes.of(2, 500));
+        assertThat(chunks.exists("a.rec")).isTrue();
+        assertThat(chunks.exists("b.rec")).isTrue();
     }
 
-    /** Version 0.1.0 wrote erasure-coded chunks. */
     @Test
-    void mergesErasureCodedChunksWithoutLeakingQuota() throws IOException {
-        Path directory = directory("legacy", 10_240);
+    void mergesUnderErasureCodingPolicyWithoutLeakingQuota() throws IOException {
+        Path directory = directory("striped", 10_240);
         admin.setErasureCodingPolicy(directory, POLICY);
-        try (OutputStream a = admin.create(new Path(directory, "a"));
-                OutputStream b = admin.create(new Path(directory, "b"))) {
-            a.write(SeededBytes.of(1, 70_000));
-            b.write(SeededBytes.of(2, 500));
-        }
         TestChunkClient chunks = open(directory);
-        assertThat(chunks.read("b", 0, 500)).isEqualTo(SeededBytes.of(2, 500));
+        chunks.put("a.rec", SeededBytes.of(1, 70_000));
+        chunks.put("b.rec", SeededBytes.of(2, 500));
         assertMerges(chunks);
-        chunks.delete("merged");
+        List.of("a.rec", "b.rec", "merged.rec").forEach(chunks::delete);
         assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isZero();
     }
 
@@ -184,15 +180,11 @@ final class ProductionHdfsTest {
         admin.createEncryptionZone(directory, KEY);
         TestChunkClient chunks = open(directory);
         assertWriteSurvivesCrash(chunks, directory);
-        chunks.put("a", SeededBytes.of(1, 70_000));
-        chunks.put("b", SeededBytes.of(2, 500));
+        chunks.put("a.rec", SeededBytes.of(1, 70_000));
+        chunks.put("b.rec", SeededBytes.of(2, 500));
         assertMerges(chunks);
-        assertThat(admin.getFileStatus(new Path(directory, "merged")).isEncrypted())
+        assertThat(admin.getFileStatus(new Path(directory, "merged.rec")).isEncrypted())
                 .isTrue();
-
-        // A crash between the rename of the copy and the deletion of its sources leaves a source behind.
-        chunks.put("b", SeededBytes.of(2, 500));
-        assertMerges(chunks);
     }
 
     @Test
@@ -200,7 +192,7 @@ final class ProductionHdfsTest {
         Path directory = directory("forty", 10_240);
         TestChunkClient chunks = open(directory);
         for (int i = 0; i < 40; i++) {
-            chunks.create("chunk-" + i).write(0, SeededBytes.of(i, 100));
+            chunks.create("chunk-" + i + ".rec").write(0, SeededBytes.of(i, 100));
         }
         assertThat(admin.getQuotaUsage(directory).getSpaceConsumed()).isEqualTo(40L * 48 * MIB);
     }
@@ -209,15 +201,15 @@ final class ProductionHdfsTest {
     void acceptsPutWhenQuotaIsTooSmallForOpenChunks() throws IOException {
         Path directory = directory("tight", 8);
         TestChunkClient chunks = open(directory);
-        chunks.put("a", SeededBytes.of(1, 70_000));
-        chunks.put("b", SeededBytes.of(2, 600));
-        assertThatThrownBy(() -> chunks.create("open").write(0, SeededBytes.of(1, 100)))
+        chunks.put("a.rec", SeededBytes.of(1, 70_000));
+        chunks.put("b.rec", SeededBytes.of(2, 600));
+        assertThatThrownBy(() -> chunks.create("open.rec").write(0, SeededBytes.of(1, 100)))
                 .hasMessageContaining("reserves a whole block");
 
         admin.setQuota(directory, HdfsConstants.QUOTA_DONT_SET, MIB);
-        assertThatThrownBy(() -> chunks.merge("merged", SOURCES))
+        assertThatThrownBy(() -> chunks.merge("merged.rec", SOURCES))
                 .isInstanceOfSatisfying(
-                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.REFUSED));
+                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.FULL));
         admin.setQuota(directory, HdfsConstants.QUOTA_DONT_SET, 8 * MIB);
         assertMerges(chunks);
     }
