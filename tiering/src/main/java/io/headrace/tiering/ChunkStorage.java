@@ -97,13 +97,13 @@ public interface ChunkStorage extends AutoCloseable {
      * Concatenates sealed chunks into a new sealed chunk. Requires {@link StorageTraits#merges}. The target and sources
      * must be in the same directory, so their names differ only in the last segment.
      *
-     * <p>After UNAVAILABLE the sources may already have been consumed, so the caller must retry with the same target
-     * and sources until the outcome is known. The caller therefore records its intent before merging.
+     * <p>All chunks must have checksums. The data is verified and copied, and the sources are kept. A failed merge may
+     * leave a partial target, so the caller records its intent before merging.
      *
      * @param target a new name, used only for this merge
      * @param sources one or more distinct chunks; bytes beyond each slice are omitted
      * @param merged receives the target length, which is the sum of the slice lengths. Fails with ALREADY_EXISTS if the
-     *     target exists with a different length, or with REFUSED if a storage snapshot prevents consuming the sources
+     *     target exists, unless it is known to be the complete result of an earlier attempt
      */
     void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged);
 

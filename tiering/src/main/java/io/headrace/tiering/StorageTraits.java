@@ -8,25 +8,14 @@ package io.headrace.tiering;
  *     a chunk does not exist until it is sealed
  * @param openChunks the number of chunks that a process can safely keep open for writing, at least 1
  * @param minimumWriteBytes the minimum size of each {@link ChunkWriter} write except the last
- * @param merges whether {@link ChunkStorage#merge} is supported; data stays within the backend where possible
- * @param mergeConsumesSources whether a successful merge deletes its sources
+ * @param merges whether {@link ChunkStorage#merge} is supported
  * @param referencesLog whether large writes can refer to their {@link LogRanges} instead of being copied
  */
 public record StorageTraits(
-        boolean readableBeforeSeal,
-        int openChunks,
-        int minimumWriteBytes,
-        boolean merges,
-        boolean mergeConsumesSources,
-        boolean referencesLog) {
+        boolean readableBeforeSeal, int openChunks, int minimumWriteBytes, boolean merges, boolean referencesLog) {
 
     /** Describes a storage that copies all data. */
-    public StorageTraits(
-            boolean readableBeforeSeal,
-            int openChunks,
-            int minimumWriteBytes,
-            boolean merges,
-            boolean mergeConsumesSources) {
-        this(readableBeforeSeal, openChunks, minimumWriteBytes, merges, mergeConsumesSources, false);
+    public StorageTraits(boolean readableBeforeSeal, int openChunks, int minimumWriteBytes, boolean merges) {
+        this(readableBeforeSeal, openChunks, minimumWriteBytes, merges, false);
     }
 }

@@ -10,18 +10,15 @@
  * it only has to guarantee exclusive creation.
  *
  * <pre>
- *             exclusive creation                    readable                     merge
- * file, NFS   O_EXCL; hard link for put             after each acknowledged      copy in the OS
- *                                                   write
- * HDFS        NameNode; rename for put              after each acknowledged      block move, which
- *                                                   write                        consumes the sources
- * S3          If-None-Match: * on the request       after sealing                server-side copy
+ *             exclusive creation                    readable
+ * file, NFS   O_EXCL; hard link for put             after each acknowledged write
+ * HDFS        NameNode; rename for put              after each acknowledged write
+ * S3          If-None-Match: * on the request       after sealing
  *             that completes the object
  * </pre>
  *
  * <p>Segment data chunks have checksums ({@code tiering.record}). On every backend they are merged by verifying and
- * copying them in this process. The last column applies to chunks without checksums, whose merge may have been started
- * by version 0.1.0.
+ * copying them in this process.
  *
  * <ul>
  *   <li><b>Acknowledged writes are synced</b>, including the directory entry. A failed sync is never retried: the

@@ -33,7 +33,7 @@ public sealed interface TierRecord extends SegmentRecord {
     @TypeId(34)
     record ChunkDeleted(long chunk) implements TierRecord {}
 
-    /** Records the intent to join a segment's chunks into a new chunk. The join may consume its sources. */
+    /** Records the intent to join a segment's chunks into a new chunk. */
     @TypeId(35)
     record JoinStarted(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
         public JoinStarted {

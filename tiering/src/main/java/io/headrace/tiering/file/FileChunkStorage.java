@@ -128,7 +128,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     public StorageTraits traits() {
-        return new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, false, referencesLog);
+        return new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, referencesLog);
     }
 
     @Override
@@ -143,7 +143,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void put(ChunkName chunk, ByteBuf bytes) throws IOException {
-        createAtomically(chunk, channel -> pacer.write(channel, 0, bytes, true));
+        createAtomically(chunk, bytes);
     }
 
     @Override
@@ -257,50 +257,6 @@ public final class FileChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
-        long total = lengths.stream().mapToLong(Long::longValue).sum();
-        if (isMerged(target, total)) {
-            directories.syncEntries(target);
-            return;
-        }
-        createAtomically(target, channel -> {
-            for (int i = 0; i < sources.size(); i++) {
-                append(channel, sources.get(i), lengths.get(i));
-            }
-            channel.force(true);
-        });
-    }
-
-    /** Returns whether an earlier attempt completed this merge. */
-    private boolean isMerged(ChunkName target, long total) throws IOException {
-        try {
-            return length(target) == total;
-        } catch (StorageException e) {
-            if (e.kind() == Kind.NOT_FOUND) {
-                return false;
-            }
-            throw e;
-        }
-    }
-
-    /** Appends a source chunk. The OS copies the data, or shares the blocks where supported. */
-    private void append(FileChannel into, ChunkName source, long length) throws IOException {
-        try (FileChannel from = openForReading(source)) {
-            if (from.size() < length) {
-                throw invalidOffset(source, length, from.size());
-            }
-            long copied = 0;
-            while (copied < length) {
-                long count = from.transferTo(copied, length - copied, into);
-                if (count == 0) {
-                    throw invalidOffset(source, length, from.size());
-                }
-                copied += count;
-            }
-        }
-    }
-
-    @Override
     protected void closeBackend() {
         retained.ifPresent(RetainedFileManager::close);
     }
@@ -310,17 +266,12 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         return FileErrors.translate(operation, cause, root.path());
     }
 
-    /** Writes and syncs the contents of a new file. */
-    private interface ContentWriter {
-        void writeTo(FileChannel channel) throws IOException;
-    }
-
     /** Creates a chunk that becomes visible only when it is complete and synced. */
-    private void createAtomically(ChunkName chunk, ContentWriter contents) throws IOException {
+    private void createAtomically(ChunkName chunk, ByteBuf bytes) throws IOException {
         Path temporary = root.newTemporaryPath();
         try {
             try (FileChannel channel = channels.open(temporary, CREATE)) {
-                contents.writeTo(channel);
+                pacer.write(channel, 0, bytes, true);
             }
             // Verifying after the write is sufficient, because a hard link cannot cross file systems.
             root.verify();

@@ -86,13 +86,6 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
      */
     protected abstract ChunkPage list(List<String> prefix, @Nullable String from, int limit) throws IOException;
 
-    /**
-     * Merges chunks in the same directory.
-     *
-     * @param lengths the number of bytes to take from each source
-     */
-    protected abstract void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException;
-
     /** Returns whether a scattering read into many small buffers is about as fast as a read into one buffer. */
     protected boolean supportsScatteringReads() {
         return false;
@@ -273,9 +266,9 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 throw badRequest("cannot merge chunk " + source.chunk() + " into " + target
                         + ": chunks must be distinct and in the same directory, and lengths must not be negative");
             }
-            if (name.hasChecksums() != into.hasChecksums()) {
-                throw badRequest("cannot merge chunk " + source.chunk() + " into " + target
-                        + ": only one of them has checksums");
+            if (!name.hasChecksums() || !into.hasChecksums()) {
+                throw badRequest(
+                        "cannot merge chunk " + source.chunk() + " into " + target + ": both must have checksums");
             }
             names.add(name);
             lengths.add(source.length());
@@ -283,11 +276,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         if (names.isEmpty()) {
             throw badRequest("merge into " + target + " requires at least one source chunk");
         }
-        if (into.hasChecksums()) {
-            records.merge(into, names, lengths);
-        } else {
-            merge(into, names, lengths);
-        }
+        records.merge(into, names, lengths);
     }
 
     @Override

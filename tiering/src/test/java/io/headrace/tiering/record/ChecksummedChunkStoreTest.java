@@ -153,7 +153,7 @@ class ChecksummedChunkStoreTest {
 
         @Override
         public StorageTraits traits() {
-            return new StorageTraits(true, 1, 1, true, false);
+            return new StorageTraits(true, 1, 1, true);
         }
 
         @Override

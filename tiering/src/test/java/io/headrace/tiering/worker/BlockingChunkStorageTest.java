@@ -296,7 +296,7 @@ final class BlockingChunkStorageTest {
 
         @Override
         public StorageTraits traits() {
-            return new StorageTraits(true, 1, 1, false, false);
+            return new StorageTraits(true, 1, 1, false);
         }
 
         @Override
@@ -359,9 +359,6 @@ final class BlockingChunkStorageTest {
         protected ChunkPage list(List<String> prefix, @Nullable String from, int limit) {
             return new ChunkPage(List.of(), null);
         }
-
-        @Override
-        protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) {}
 
         @Override
         protected void closeBackend() {}

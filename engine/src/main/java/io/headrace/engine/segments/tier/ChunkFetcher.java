@@ -359,7 +359,7 @@ public final class ChunkFetcher {
     }
 
     private void onReadFailed(Fetch fetch, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
-        boolean isDamage = access.isDamage(fetch.chunk, failure);
+        boolean isDamage = failure.isDamage();
         if (isDamage && fetch.window.shrink(failure)) {
             queue.add(fetch);
             return;

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Joins consecutive small chunks of a segment into larger ones, one join at a time. Each join is logged before it
- * starts. Since the storage may consume the sources, this owner or the next retries the same join until its outcome is
+ * starts. So that no partial target is left behind, this owner or the next retries the same join until its outcome is
  * known. Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
  *
  * <p>Chunks without checksums are not joined, because that would add valid checksums to unverified data.
@@ -315,8 +315,8 @@ final class ChunkJoiner {
                 (failure, turn) -> {
                     busy = false;
                     backoff.recordFailure(turn.now());
-                    if (isPermanentFailure(
-                            failure.kind(), isFirstAttempt, access.mergeConsumesSources(join.number()))) {
+                    // After UNAVAILABLE the join may still complete, so its target cannot be deleted yet.
+                    if (failure.kind() != Kind.UNAVAILABLE) {
                         new TierRecord.JoinEnded(join.number(), false).logTo(turn);
                         if (failure.isDamage()) {
                             if (excluded.size() > MAX_EXCLUDED) {
@@ -343,22 +343,5 @@ final class ChunkJoiner {
             abandonedReported = true;
             LOG.warn("Storage rejected a chunk join, so small chunks may accumulate: {}", failure.getMessage());
         }
-    }
-
-    /**
-     * Returns whether the join has definitely failed and cannot complete later, so that any partial target can be
-     * deleted.
-     *
-     * @param isFirstAttempt whether this was the first attempt; an earlier attempt may have consumed the sources or may still
-     *     do so. Even on the first attempt, a missing source is inconclusive, because a lower layer may have lost the
-     *     response after the sources were consumed
-     */
-    private static boolean isPermanentFailure(Kind failure, boolean isFirstAttempt, boolean consumesSources) {
-        return switch (failure) {
-            case BAD_REQUEST -> true;
-            case REFUSED -> isFirstAttempt || !consumesSources;
-            case ALREADY_EXISTS, NOT_FOUND, INVALID_OFFSET, CORRUPT, FULL -> !consumesSources;
-            case UNAVAILABLE -> false;
-        };
     }
 }

@@ -92,11 +92,6 @@ final class ChunkStorageAdapter {
         return storage().traits().merges();
     }
 
-    /** Returns whether a join with this chunk as a source or target consumes its sources. */
-    boolean mergeConsumesSources(long chunk) {
-        return !chunks.hasChecksums(chunk) && storage().traits().mergeConsumesSources();
-    }
-
     /** Returns the message of the last failure. */
     String lastError() {
         return lastError;
@@ -122,14 +117,6 @@ final class ChunkStorageAdapter {
 
     String name(Chunk chunk) {
         return name(chunk.number(), chunk.epoch());
-    }
-
-    /**
-     * Returns whether a read failure indicates corrupt or missing data. Excludes chunks that an in-progress join may
-     * have consumed.
-     */
-    boolean isDamage(Chunk chunk, StorageException failure) {
-        return failure.isDamage() && !(mergeConsumesSources(chunk.number()) && chunks.isJoining(chunk.number()));
     }
 
     void identity(SuccessHandler<String> onSuccess, FailureHandler onFailure) {

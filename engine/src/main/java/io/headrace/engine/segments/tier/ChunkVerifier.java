@@ -106,7 +106,7 @@ final class ChunkVerifier {
                 },
                 (failure, turn) -> {
                     inFlight.remove(step);
-                    if (!access.isDamage(step.chunk, failure)) {
+                    if (!failure.isDamage()) {
                         step.replyTo.lost(String.valueOf(failure.getMessage()));
                         return;
                     }

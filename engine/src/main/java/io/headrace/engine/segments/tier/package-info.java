@@ -27,7 +27,7 @@
  *       unchanged and the data is written to a new one.
  *   <li><b>Joins.</b> Consecutive small chunks are joined unless the first is larger than the rest combined, so each
  *       byte is copied only a few times. A join is logged first and retried until its outcome is known. The storage
- *       verifies and copies the data; only a join started by version 0.1.0 on HDFS consumes its sources.
+ *       verifies and copies the data.
  *   <li><b>Read-ahead.</b> {@code ReadAhead} prefetches up to 8 MiB for a sequential reader, across chunks. It stops
  *       while unread blocks fill half of the {@code BlockCache}, or half of the concurrent fetches are in use.
  *   <li><b>Corruption.</b> The storage verifies checksums on every read. {@code ChunkFetcher} and {@code ChunkVerifier}

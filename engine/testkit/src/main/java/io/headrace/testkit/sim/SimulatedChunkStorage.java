@@ -4,7 +4,6 @@ package io.headrace.testkit.sim;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkInfo;
-import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -50,7 +49,7 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     private int writes;
     private @Nullable SimulatedLogStore logs;
 
-    /** Chunks that must not be consumed by a merge. */
+    /** Chunks whose merge is rejected. */
     private List<String> snapshot = List.of();
 
     /** Number of completed operations, by type. */
@@ -233,9 +232,6 @@ public final class SimulatedChunkStorage implements ChunkStorage {
                 throw simulation.violation(target + " is too large");
             }
             chunks.put(target, stored);
-            if (traits.mergeConsumesSources() && !ChunkName.of(target).hasChecksums()) {
-                sources.forEach(source -> chunks.remove(source.chunk()));
-            }
             return (long) stored.bytes.size();
         });
     }

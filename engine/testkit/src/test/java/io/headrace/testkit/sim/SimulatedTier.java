@@ -31,8 +31,10 @@ final class SimulatedTier {
     SimulatedTier(Simulation simulation) {
         RandomGenerator random = simulation.random();
         boolean merges = random.nextInt(4) != 0;
-        StorageTraits traits = new StorageTraits(
-                random.nextInt(3) != 0, 4, 1, merges, merges && random.nextBoolean(), random.nextBoolean());
+        boolean readableBeforeSeal = random.nextInt(3) != 0;
+        // Without this draw, the fixed seeds would select other scenarios.
+        boolean unused = merges && random.nextBoolean();
+        StorageTraits traits = new StorageTraits(readableBeforeSeal, 4, 1, merges, random.nextBoolean());
         this.storage = new SimulatedChunkStorage(simulation, traits);
         this.options = new TierOptions(
                 1 + random.nextInt(4_000),

@@ -46,7 +46,7 @@ class TieringTest {
 
     private static final TierOptions OPTIONS =
             new TierOptions(100_000, 50, 1 << 20, new TierLimits(WRITE_BYTES, 1 << 20, 1 << 20, 4, 4, 60_000, 2));
-    private static final StorageTraits FILES = new StorageTraits(true, 4, 1, true, false);
+    private static final StorageTraits FILES = new StorageTraits(true, 4, 1, true);
 
     private final Simulation simulation = new Simulation(9);
     private SimulatedTier tier = new SimulatedTier(simulation, OPTIONS, FILES);
@@ -538,7 +538,7 @@ class TieringTest {
     @CsvSource({"true, 4096, 0", "true, 4095, 1", "false, 4096, 1"})
     void mergesLargeChunksOnlyIfStorageCopiesData(boolean referencesLog, int chunkKib, int merges) {
         TierLimits limits = new TierLimits(8 << 20, 8 << 20, 32 << 20, 4, 4, 1_000, 2);
-        StorageTraits traits = new StorageTraits(true, 4, 1, true, false, referencesLog);
+        StorageTraits traits = new StorageTraits(true, 4, 1, true, referencesLog);
         tier = new SimulatedTier(simulation, new TierOptions(100_000, 50, 8 << 20, limits), traits);
         create("a");
         restart();
@@ -554,7 +554,7 @@ class TieringTest {
 
     @Test
     void mergesOtherChunksWhenSnapshotBlocksMerge() {
-        tier = new SimulatedTier(simulation, OPTIONS, new StorageTraits(true, 4, 1, true, true));
+        tier = new SimulatedTier(simulation, OPTIONS, new StorageTraits(true, 4, 1, true));
         create("a");
         create("b");
         restart();

@@ -6,14 +6,12 @@ import io.headrace.tiering.StorageException.Kind;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.EnumSet;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.StreamCapabilities;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.client.HdfsDataOutputStream;
 import org.apache.hadoop.hdfs.client.HdfsDataOutputStream.SyncFlag;
-import org.apache.hadoop.io.IOUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,12 +49,6 @@ final class HdfsChunk implements OpenChunk {
     public void append(long offset, ByteBuf bytes) throws IOException {
         bytes.getBytes(bytes.readerIndex(), out, bytes.readableBytes());
         out.hsync(EnumSet.of(SyncFlag.UPDATE_LENGTH));
-    }
-
-    /** Appends and syncs the next {@code length} bytes of a stream. */
-    void append(InputStream in, long length) throws IOException {
-        IOUtils.copyBytes(in, out, length, false);
-        out.hsync();
     }
 
     @Override

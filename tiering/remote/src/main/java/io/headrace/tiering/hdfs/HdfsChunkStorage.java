@@ -42,7 +42,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     /** Each open chunk uses one thread in this process and one on each of its DataNodes. */
     private static final int MAX_OPEN_CHUNKS = 256;
 
-    private static final StorageTraits TRAITS = new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, true);
+    private static final StorageTraits TRAITS = new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true);
     private static final Duration TEMPORARY_FILE_TTL = Duration.ofDays(1);
     private static final int MAX_ATTEMPTS = 10;
 
@@ -249,11 +249,6 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     @Override
-    protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
-        new ChunkMerge(this, target, sources, lengths).run();
-    }
-
-    @Override
     protected void closeBackend() {
         try {
             // Any files that are still open belong to stuck workers.
@@ -267,18 +262,6 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     @Override
     protected StorageException translateException(String operation, IOException cause) {
         return HdfsErrors.translate(operation, cause, hdfs.getUri() + root.toString());
-    }
-
-    DistributedFileSystem hdfs() {
-        return hdfs;
-    }
-
-    HdfsDirectoryTree tree() {
-        return tree;
-    }
-
-    LeaseRecovery leases() {
-        return leases;
     }
 
     /** Returns the file status of a chunk, or fails with NOT_FOUND. */
@@ -313,7 +296,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
                 "chunk " + chunk.name() + " does not exist in " + root + "; check whether it was deleted externally");
     }
 
-    static StorageException invalidOffset(ChunkName chunk, long required, long size) {
+    private static StorageException invalidOffset(ChunkName chunk, long required, long size) {
         return new StorageException(
                 Kind.INVALID_OFFSET,
                 "chunk " + chunk.name() + " has " + size + " bytes, expected at least " + required);

@@ -75,7 +75,7 @@ final class HdfsErrors {
                 e);
     }
 
-    static boolean isFull(IOException e) {
+    private static boolean isFull(IOException e) {
         return findCause(e, ClusterStorageCapacityExceededException.class) != null;
     }
 

@@ -7,7 +7,6 @@
  *   <li>A write is acknowledged after the DataNodes have synced it. Erasure-coded files cannot sync, so {@code HdfsDirectoryTree} creates
  *       replicated files only, and {@code HdfsChunk} verifies the capability of each stream.
  *   <li>An open file reserves a whole block per replica of the space quota, so block sizes are chosen per file.
- *   <li>{@code ChunkMerge} copies the chunks that the NameNode cannot concatenate.
  *   <li>{@code KerberosLogin} logs the process in. Hadoop's client renews tickets and fails over between NameNodes.
  * </ul>
  */

@@ -11,8 +11,6 @@ import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.worker.BlockingChunkStorage;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,14 +30,10 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  */
 final class S3ChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(S3ChunkStorage.class);
-    private static final StorageTraits TRAITS =
-            new StorageTraits(false, 256, S3MultipartUpload.MIN_PART_BYTES, true, false);
+    private static final StorageTraits TRAITS = new StorageTraits(false, 256, S3MultipartUpload.MIN_PART_BYTES, true);
 
     /** Objects up to this size are uploaded with a single request. */
     private static final int MAX_SINGLE_PUT_BYTES = 32 << 20;
-
-    /** S3 allows larger copies, but sends no data while copying, so the idle connection would time out. */
-    private static final long MAX_COPY_BYTES = 256 << 20;
 
     private static final int MAX_KEYS = 1_000;
 
@@ -202,68 +196,6 @@ final class S3ChunkStorage extends BlockingChunkStorage {
             segments.add(segment);
         }
         found.add(new ChunkInfo(String.join("/", segments), object.size()));
-    }
-
-    @Override
-    protected void merge(ChunkName target, List<ChunkName> sources, List<Long> lengths) throws IOException {
-        requests.verifyConditionalWrites();
-        long total = lengths.stream().mapToLong(Long::longValue).sum();
-        HeadObjectResponse existing = requests.head(key(target));
-        if (existing != null) {
-            if (existing.contentLength() == total) {
-                return;
-            }
-            throw alreadyExists(target);
-        }
-        for (int i = 0; i < sources.size(); i++) {
-            long length = length(sources.get(i));
-            if (length < lengths.get(i)) {
-                throw invalidOffset(sources.get(i), "has " + length + " bytes, expected at least " + lengths.get(i));
-            }
-        }
-        if (total == 0) {
-            requests.put(key(target), Unpooled.EMPTY_BUFFER);
-            return;
-        }
-        executeMerge(target, sources, MergePlan.of(lengths, S3MultipartUpload.MIN_PART_BYTES, MAX_COPY_BYTES));
-    }
-
-    private void executeMerge(ChunkName target, List<ChunkName> sources, MergePlan plan) throws IOException {
-        if (plan.parts().size() > S3MultipartUpload.MAX_PARTS) {
-            throw new StorageException(
-                    Kind.BAD_REQUEST, "merge into " + target.name() + " exceeds the S3 part limit; merge fewer chunks");
-        }
-        S3MultipartUpload upload = new S3MultipartUpload(requests, key(target));
-        try {
-            for (MergePlan.Part part : plan.parts()) {
-                if (part.isCopied(S3MultipartUpload.MIN_PART_BYTES)) {
-                    MergePlan.Range range = part.ranges().get(0);
-                    upload.copy(key(sources.get(range.source())), range.offset(), range.length());
-                } else {
-                    assemble(upload, sources, part);
-                }
-            }
-            upload.complete();
-        } finally {
-            upload.close();
-        }
-    }
-
-    private void assemble(S3MultipartUpload upload, List<ChunkName> sources, MergePlan.Part part) throws IOException {
-        int total = Math.toIntExact(
-                part.ranges().stream().mapToLong(MergePlan.Range::length).sum());
-        ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(total, total);
-        try {
-            for (MergePlan.Range range : part.ranges()) {
-                int length = Math.toIntExact(range.length());
-                ByteBuf into = bytes.slice(bytes.writerIndex(), length).writerIndex(0);
-                read(sources.get(range.source()), range.offset(), into);
-                bytes.writerIndex(bytes.writerIndex() + length);
-            }
-            upload.add(bytes);
-        } finally {
-            bytes.release();
-        }
     }
 
     @Override

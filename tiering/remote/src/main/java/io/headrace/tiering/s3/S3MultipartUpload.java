@@ -12,7 +12,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.s3.S3AsyncClient;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
-import software.amazon.awssdk.services.s3.model.CopyPartResult;
 import software.amazon.awssdk.services.s3.model.UploadPartResponse;
 
 /** A multipart upload. The object becomes visible on completion. Used by one worker at a time. */
@@ -96,20 +95,6 @@ final class S3MultipartUpload {
      */
     private static CompletedPart completedPart(int number, String eTag) {
         return CompletedPart.builder().partNumber(number).eTag(eTag).build();
-    }
-
-    /** Adds a range of another object as a part. */
-    void copy(String source, long offset, long length) throws IOException {
-        int number = parts.size() + 1;
-        CopyPartResult response = requests.await(client.uploadPartCopy(request -> request.sourceBucket(bucket)
-                        .sourceKey(source)
-                        .copySourceRange("bytes=" + offset + "-" + (offset + length - 1))
-                        .destinationBucket(bucket)
-                        .destinationKey(key)
-                        .uploadId(id)
-                        .partNumber(number)))
-                .copyPartResult();
-        parts.add(completedPart(number, response.eTag()));
     }
 
     /** Completes the upload and creates the object. Fails if the object already exists. */
