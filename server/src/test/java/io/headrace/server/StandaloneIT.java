@@ -218,16 +218,6 @@ final class StandaloneIT {
     }
 
     @Test
-    void rejectsLegacyDataDirectory() throws Exception {
-        Path data = temporary.resolve("data");
-        try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
-            server.awaitReady();
-        }
-        Files.createDirectories(data.resolve("storage/bookie"));
-        assertFails(ServerProcess.standalone(temporary, data), 1, "before 0.1.0", "only that build can read it");
-    }
-
-    @Test
     void requiresSecuritySettingForNonLoopbackHost() throws Exception {
         Path data = temporary.resolve("data");
         assertFails(ServerProcess.standalone(temporary, data, "--host", "0.0.0.0"), 1, "--security open");

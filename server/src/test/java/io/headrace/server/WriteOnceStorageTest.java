@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -78,22 +77,13 @@ final class WriteOnceStorageTest {
         run(0, "verify");
     }
 
-    /** Version 2 differs only in the format file. */
     @Test
-    void upgradesVersion2JournalAndStoresReloadedDataByReference() throws Exception {
+    void storesReloadedDataByReference() throws Exception {
         start(Map.of("tier2", "none"));
         MarkedSegment old = write("s/old");
         stop();
-        Path format = files.data().resolve("journal/format");
-        String current = Files.readString(format);
-        assertThat(current).startsWith("headrace journal 3\n");
-        String lines = current.substring(0, current.indexOf("checksum ")).replace("journal 3", "journal 2");
-        CRC32C checksum = new CRC32C();
-        checksum.update(lines.getBytes(StandardCharsets.UTF_8));
-        Files.writeString(format, lines + "checksum %08x\n".formatted(checksum.getValue()));
 
         start();
-        assertThat(format).hasContent(current);
         displaceJournalAndStop();
 
         assertOnlyInRetainedFiles(old);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.codec;
 
+import io.headrace.engine.log.LogException;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +54,7 @@ final class PermittedTypes {
     SerializedForm form(int id) {
         Class<?> type = byId.get(id);
         if (type == null) {
-            throw SerializedForm.corrupt("unknown " + name + " type ID " + id);
+            throw LogException.newerFormat("unknown " + name + " type ID " + id);
         }
         return SerializedForm.of(type);
     }

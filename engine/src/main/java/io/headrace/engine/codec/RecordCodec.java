@@ -71,8 +71,9 @@ public final class RecordCodec<T> {
         try {
             int version = in.readUnsignedByte();
             if (version < 1 || version > form.version()) {
-                throw SerializedForm.corrupt(
-                        "unsupported " + form.name() + " version " + version + " (latest is " + form.version() + ")");
+                String problem =
+                        "unsupported " + form.name() + " version " + version + " (latest is " + form.version() + ")";
+                throw version < 1 ? SerializedForm.corrupt(problem) : LogException.newerFormat(problem);
             }
             return type.cast(form.read(in, version));
         } catch (IndexOutOfBoundsException e) {

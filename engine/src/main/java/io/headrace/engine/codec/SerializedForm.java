@@ -149,7 +149,7 @@ record SerializedForm(
                 (in, version) -> {
                     int ordinal = in.readUnsignedByte();
                     if (ordinal >= constants.length) {
-                        throw corrupt("unknown " + nameOf(type) + " ordinal " + ordinal);
+                        throw LogException.newerFormat("unknown " + nameOf(type) + " ordinal " + ordinal);
                     }
                     return constants[ordinal];
                 });

@@ -66,7 +66,10 @@ public final class Frame {
         }
         int version = frame.getUnsignedByte(start + 4);
         if (version != VERSION) {
-            throw corrupt(number, "unsupported format version " + version + ", expected " + VERSION);
+            String problem = "unsupported format version " + version + ", expected " + VERSION;
+            throw frame.getInt(start + CRC_OFFSET) == checksum(frame)
+                    ? LogException.newerFormat("frame " + number + " has " + problem)
+                    : corrupt(number, problem);
         }
         if (frame.getLong(start + 16) != number) {
             throw corrupt(number, "unexpected frame number " + frame.getLong(start + 16));

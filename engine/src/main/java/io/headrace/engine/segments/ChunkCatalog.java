@@ -58,17 +58,15 @@ public final class ChunkCatalog {
         return tag;
     }
 
-    /** Returns whether the given chunk is stored with checksums. */
-    public boolean hasChecksums(long number) {
-        return firstWithChecksums > 0 && number >= firstWithChecksums;
-    }
-
     /** Returns the number of the first chunk with checksums, or 0 if checksums are not enabled yet. */
-    long firstWithChecksums() {
+    public long firstWithChecksums() {
         return firstWithChecksums;
     }
 
     void enableChecksums(long firstChunk) {
+        if (firstChunk > 1) {
+            throw LogException.olderFormat("the partition");
+        }
         firstWithChecksums = firstChunk;
     }
 
@@ -174,7 +172,7 @@ public final class ChunkCatalog {
 
     /** Returns a chunk's file name, relative to {@link #directory}. */
     public String fileName(long number, long epoch) {
-        return number + "-" + epoch + (hasChecksums(number) ? ChunkName.CHECKSUM_SUFFIX : "");
+        return number + "-" + epoch + ChunkName.CHECKSUM_SUFFIX;
     }
 
     /** Registers the handlers for long-term storage records. */

@@ -52,7 +52,8 @@ public final class ChunkRows {
     private static Chunk read(long number, ByteBuf row) {
         int version = row.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt(number, "has unsupported version " + version + ", expected " + VERSION);
+            throw LogException.newerFormat(
+                    "row for chunk " + number + " has unsupported version " + version + ", expected " + VERSION);
         }
         try {
             return new Chunk(number, Varint.read(row), Math.toIntExact(Varint.read(row)));

@@ -36,8 +36,7 @@ sealed interface DataRecord extends LogRecord {
     static void readVersion(int type, ByteBuf body) {
         int version = body.readUnsignedByte();
         if (version != VERSION) {
-            throw new LogException(
-                    LogException.Kind.CORRUPT,
+            throw LogException.newerFormat(
                     "record of type " + type + " has unsupported version " + version + ", expected " + VERSION);
         }
     }

@@ -222,7 +222,8 @@ final class PieceRows {
         ByteBuf in = Unpooled.wrappedBuffer(row);
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt(segment, load, "has unsupported version " + version + ", expected " + VERSION);
+            throw LogException.newerFormat("page " + load.next + " of segment ID " + segment
+                    + " has unsupported version " + version + ", expected " + VERSION);
         }
         long firstIndex = Varint.read(in);
         long offset = Varint.read(in);

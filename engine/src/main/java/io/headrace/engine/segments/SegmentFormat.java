@@ -90,7 +90,8 @@ final class SegmentFormat {
     static Segment readRow(long id, ByteBuf in, LayeredState rows, @Nullable ExtentListBuilder pagedPieces) {
         int version = in.readUnsignedByte();
         if (version != VERSION) {
-            throw corrupt("row for segment ID " + id + " has unsupported version " + version + ", expected " + VERSION);
+            throw LogException.newerFormat(
+                    "row for segment ID " + id + " has unsupported version " + version + ", expected " + VERSION);
         }
         long pages = Varint.read(in);
         long number = pages > 0 ? Varint.read(in) : 0;

@@ -25,7 +25,7 @@ import java.util.List;
  *            var referenced frame count | per frame, ascending: var frame - previous frame | var extent count
  *            var entry count | per {@link io.headrace.engine.calls.CallOrder} entry, in order: var slot | var caller
  *            | var owner | var issued | var open count | per open number: var issued - number
- *            since version 2: var number of the first chunk with checksums | var damaged range count | ranges
+ *            var 1 once checksums are enabled, else 0 | var damaged range count | ranges
  * range      var segment ID | segment name | var from | var to | var resume offset | u8 skipped | cause;
  *            strings are encoded like the storage identity
  * chunk      var number - previous number | var epoch | var length | var segment ID
@@ -111,8 +111,10 @@ final class SegmentsSnapshotFormat {
     /** Restores a snapshot into an empty state. Fails if the snapshot is malformed or has an unsupported version. */
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
-        if (version < 1 || version > VERSION) {
-            throw corrupt("unsupported version " + version + ", expected 1 to " + VERSION);
+        if (version != VERSION) {
+            throw version < VERSION
+                    ? LogException.olderFormat("the partition")
+                    : LogException.newerFormat("snapshot has unsupported version " + version + ", expected " + VERSION);
         }
         state.restoreNextId(Varint.read(in));
         readChunks(state.chunks(), in);
@@ -122,19 +124,17 @@ final class SegmentsSnapshotFormat {
             int slot = Math.toIntExact(Varint.read(in));
             state.calls().put(slot, Math.toIntExact(Varint.read(in)), Varint.read(in), readProgress(in));
         }
-        if (version >= 2) {
-            state.chunks().enableChecksums(Varint.read(in));
-            for (long remaining = Varint.read(in); remaining > 0; remaining--) {
-                state.damage()
-                        .put(new DamagedRange(
-                                Varint.read(in),
-                                readText(in),
-                                Varint.read(in),
-                                Varint.read(in),
-                                Varint.read(in),
-                                in.readBoolean(),
-                                readText(in)));
-            }
+        state.chunks().enableChecksums(Varint.read(in));
+        for (long remaining = Varint.read(in); remaining > 0; remaining--) {
+            state.damage()
+                    .put(new DamagedRange(
+                            Varint.read(in),
+                            readText(in),
+                            Varint.read(in),
+                            Varint.read(in),
+                            Varint.read(in),
+                            in.readBoolean(),
+                            readText(in)));
         }
         if (in.isReadable()) {
             throw corrupt(in.readableBytes() + " unexpected trailing bytes");

@@ -45,7 +45,7 @@ public sealed interface TierRecord extends SegmentRecord {
     @TypeId(36)
     record JoinEnded(long chunk, boolean joined) implements TierRecord {}
 
-    /** Enables checksums starting at the given chunk number. Earlier chunks were written by version 0.1.0. */
+    /** Precedes the first chunk, because 0.3.0 nodes require it. A number above 1 identifies unsupported older data. */
     @TypeId(40)
     record ChecksumsEnabled(long firstChunk) implements TierRecord {}
 

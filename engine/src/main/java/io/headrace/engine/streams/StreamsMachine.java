@@ -300,14 +300,17 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     @Override
     public void apply(int type, ByteBuf body, long frame, int offset) {
+        if (type != RowCodec.PUT && type != RowCodec.REMOVE) {
+            throw LogException.newerFormat("unknown record type " + type);
+        }
         Row row = RowCodec.read(body);
         if (body.isReadable()) {
             throw corrupt(body.readableBytes() + " trailing bytes after " + row);
         }
-        switch (type) {
-            case RowCodec.PUT -> state.put(row);
-            case RowCodec.REMOVE -> state.remove(row);
-            default -> throw corrupt("unknown record type " + type);
+        if (type == RowCodec.PUT) {
+            state.put(row);
+        } else {
+            state.remove(row);
         }
     }
 
@@ -330,7 +333,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         snapshotBytes = in.readableBytes();
         int version = in.readUnsignedByte();
         if (version != SNAPSHOT_VERSION) {
-            throw corrupt("unsupported snapshot version " + version + ", expected " + SNAPSHOT_VERSION);
+            throw LogException.newerFormat(
+                    "unsupported snapshot version " + version + ", expected " + SNAPSHOT_VERSION);
         }
         while (in.isReadable()) {
             state.put(RowCodec.read(in));

@@ -198,7 +198,7 @@ public final class Table {
                 part = part == null ? more : Unpooled.wrappedBuffer(part, more);
             }
             case TableRecord.REMOVE -> remove(body);
-            default -> throw new LogException(LogException.Kind.CORRUPT, "unknown table record type " + type);
+            default -> throw LogException.newerFormat("unknown table record type " + type);
         }
     }
 

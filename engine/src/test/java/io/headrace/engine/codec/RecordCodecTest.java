@@ -129,15 +129,10 @@ class RecordCodecTest {
 
     @ParameterizedTest
     @CsvSource({
-        "5, 01, unknown RecordCodecTest.Entry type ID 5",
-        "-1, 01, unknown RecordCodecTest.Entry type ID -1",
-        "4, 02 00000001, unsupported RecordCodecTest.Entry.Positive version 2 (latest is 1)",
         "4, 00 00000001, unsupported RecordCodecTest.Entry.Positive version 0 (latest is 1)",
         "4, 01 000000, RecordCodecTest.Entry.Positive is truncated",
         "4, 01 00000000, 'invalid RecordCodecTest.Entry.Positive components [0]:"
                 + " java.lang.IllegalArgumentException: number must be positive, got 0'",
-        "3, 01 00000001 09, unknown RecordCodecTest.Shape type ID 9",
-        "3, 01 00000001 01 00000009 02, unknown RecordCodecTest.Colour ordinal 2",
         "3, 01 7fffffff 00, 'invalid count 2147483647, remaining bytes: 1'",
         "3, 01 ffffffff 00, 'invalid count -1, remaining bytes: 1'"
     })
@@ -148,7 +143,22 @@ class RecordCodecTest {
                 .hasMessage(message);
     }
 
-    /** Arbitrary input must either decode to a value or be rejected as corrupt. */
+    @ParameterizedTest
+    @CsvSource({
+        "5, 01, unknown RecordCodecTest.Entry type ID 5",
+        "-1, 01, unknown RecordCodecTest.Entry type ID -1",
+        "4, 02 00000001, unsupported RecordCodecTest.Entry.Positive version 2 (latest is 1)",
+        "3, 01 00000001 09, unknown RecordCodecTest.Shape type ID 9",
+        "3, 01 00000001 01 00000009 02, unknown RecordCodecTest.Colour ordinal 2"
+    })
+    void reportsUnknownTypeAsNewerFormat(int typeId, String hex, String message) {
+        assertThatThrownBy(() -> ENTRIES.read(typeId, bytes(hex)))
+                .isInstanceOfSatisfying(
+                        LogException.class, e -> assertThat(e.kind()).isEqualTo(LogException.Kind.UNSUPPORTED_FORMAT))
+                .hasMessage(message + ": the data has a newer format; upgrade Headrace");
+    }
+
+    /** Arbitrary input must either decode to a value or be rejected. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void decodesOrRejectsFuzzedInput(long seed) {
@@ -164,7 +174,7 @@ class RecordCodecTest {
                 try {
                     assertThat(ENTRIES.read(1 + random.nextInt(4), corrupt)).isNotNull();
                 } catch (LogException e) {
-                    assertThat(e.kind()).isEqualTo(LogException.Kind.CORRUPT);
+                    assertThat(e.kind()).isIn(LogException.Kind.CORRUPT, LogException.Kind.UNSUPPORTED_FORMAT);
                 }
             }
         }

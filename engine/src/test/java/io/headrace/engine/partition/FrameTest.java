@@ -12,6 +12,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class FrameTest {
@@ -105,6 +106,17 @@ class FrameTest {
         replay.finish();
         assertThat(machine.applied).containsExactly("3@1+42:whole", "3@2+48:after");
         cache.release();
+    }
+
+    @Test
+    void reportsUnknownVersionAsNewerFormatOnlyIfIntact() {
+        ByteBuf frame = Unpooled.wrappedBuffer(new byte[Frame.HEADER_BYTES]);
+        Frame.seal(frame, 7, 42, 0);
+        assertCorrupt(frame.setByte(4, 2));
+        CRC32C crc = new CRC32C();
+        crc.update(frame.nioBuffer(0, 32));
+        frame.setInt(32, (int) crc.getValue());
+        assertThatThrownBy(() -> Frame.verify(frame, 42)).hasMessageContaining("newer format");
     }
 
     private static void assertCorrupt(ByteBuf frame) {

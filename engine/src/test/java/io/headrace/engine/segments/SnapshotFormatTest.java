@@ -25,16 +25,15 @@ import org.junit.jupiter.api.Test;
 
 /** Pins the snapshot and row encodings. Changing these bytes requires a new format version. */
 class SnapshotFormatTest {
-    private static final String VERSION_1_BYTES = """
-            01 07 05 69642dc3a9 0000000000001234 0e
+    private static final String SNAPSHOT_BYTES = """
+            02 07 05 69642dc3a9 0000000000001234 0e
             04 00
             01 0d 03 01 01 0b 69
             04 04 00
             00
             03 07 01 01 d804 02 d704 01 07 02 04 01 00 e807 02 03 9003 00
+            00 00
             """;
-
-    private static final String SNAPSHOT_BYTES = "02" + VERSION_1_BYTES.substring(2) + "00 00";
 
     /** Map, key and value of the mark and name index rows. */
     private static final String NAME_ROWS = """
@@ -95,7 +94,7 @@ class SnapshotFormatTest {
     }
 
     @Test
-    void decodesVersion1SnapshotAndRows() {
+    void decodesSnapshotAndRows() {
         SegmentsState state = new SegmentsState(1);
         HeapBase base = new HeapBase();
         for (String row : (NAME_ROWS + ROWS + CHUNK_ROWS).lines().toList()) {
@@ -106,8 +105,7 @@ class SnapshotFormatTest {
                     ByteBufUtil.decodeHexDump(parts[2]));
         }
         state.rowStore().attach(base);
-        SegmentsSnapshotFormat.read(bytes(VERSION_1_BYTES), state);
-        assertThat(state.chunks().hasChecksums(11)).isFalse();
+        SegmentsSnapshotFormat.read(bytes(SNAPSHOT_BYTES), state);
         checkChunks(state);
         checkCalls(state);
         assertThat(state.count()).isEqualTo(4);
@@ -120,7 +118,7 @@ class SnapshotFormatTest {
     void decodesFrameUsage() {
         SegmentsState state = new SegmentsState(1);
         SegmentsSnapshotFormat.read(
-                bytes("01 03 00 0000000000000000 01 00 00 00 01 b008 b008 02 0a 02 ff01 01 00"), state);
+                bytes("02 03 00 0000000000000000 01 00 00 00 01 b008 b008 02 0a 02 ff01 01 00 00 00"), state);
         assertThat(state.logBytes()).isEqualTo(0x430);
         List<String> frames = new ArrayList<>();
         state.frames().forEach((frame, extents) -> frames.add(frame + " " + extents));
@@ -197,19 +195,27 @@ class SnapshotFormatTest {
         ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 3);
         assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
-                .hasMessageContaining("unsupported version 3, expected 1 to 2");
+                .hasMessageContaining("unsupported version 3, expected 2: the data has a newer format");
     }
 
     @Test
     void storesChecksumStartAndDamagedRanges() {
-        String vector = "02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 09 01 03 0173 0a 14 1e 01 0178";
+        String vector = "02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 01 01 03 0173 0a 14 1e 01 0178";
         SegmentsState state = new SegmentsState(1);
         SegmentsSnapshotFormat.read(bytes(vector), state);
-        assertThat(state.chunks().hasChecksums(8)).isFalse();
-        assertThat(state.chunks().hasChecksums(9)).isTrue();
+        assertThat(state.chunks().firstWithChecksums()).isEqualTo(1);
         assertThat(state.damage().all()).containsExactly(new DamagedRange(3, "s", 10, 20, 30, true, "x"));
         ByteBuf out = Unpooled.buffer();
         SegmentsSnapshotFormat.write(state, out);
         assertThat(out).isEqualTo(bytes(vector));
+    }
+
+    @Test
+    void rejectsPartitionThatHadChunksWithoutChecksums() {
+        ByteBuf upgraded = bytes("02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 09 00");
+        for (ByteBuf snapshot : List.of(bytes(SNAPSHOT_BYTES).setByte(0, 1), upgraded)) {
+            assertThatThrownBy(() -> SegmentsSnapshotFormat.read(snapshot, new SegmentsState(1)))
+                    .hasMessageContainingAll("before 0.3.0", "headrace mirror");
+        }
     }
 }

@@ -115,7 +115,8 @@ class RowCodecTest {
         ByteBuf later = snapshot(populatedMachine()).setByte(0, 9);
         assertThatThrownBy(() -> machine().restore(later))
                 .isInstanceOf(LogException.class)
-                .hasMessage("unsupported snapshot version 9, expected 1");
+                .hasMessage(
+                        "unsupported snapshot version 9, expected 1: the data has a newer format; upgrade Headrace");
     }
 
     @Test
@@ -123,7 +124,7 @@ class RowCodecTest {
         ByteBuf row = record(new Row.CounterRow(9));
         assertThatThrownBy(() -> machine().apply(3, row.duplicate(), 1, 0))
                 .isInstanceOf(LogException.class)
-                .hasMessage("unknown record type 3");
+                .hasMessage("unknown record type 3: the data has a newer format; upgrade Headrace");
         assertThatThrownBy(() -> machine().apply(RowCodec.PUT, row.copy().writeByte(0), 1, 0))
                 .isInstanceOf(LogException.class)
                 .hasMessage("1 trailing bytes after CounterRow[next=9]");

@@ -37,7 +37,6 @@ public final class Doctor {
         Findings findings = new Findings();
         settings.warnings()
                 .forEach(warning -> findings.warning("environment", warning, "correct or unset the variable"));
-        settings.deprecations().forEach(warning -> findings.warning("settings", warning, "rename the setting"));
         Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
         if (controller.isPresent()) {
             ClientChecks.run(controller.get(), login, findings);

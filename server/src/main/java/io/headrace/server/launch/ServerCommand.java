@@ -6,7 +6,6 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.session.BaseCommand;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.settings.DeprecatedNames;
 import io.headrace.server.settings.EnvVariables;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
@@ -54,11 +53,6 @@ abstract class ServerCommand extends BaseCommand {
                         .build());
             }
             for (Setting<?> setting : settings) {
-                DeprecatedNames.of(setting)
-                        .ifPresent(name -> command.addOption(OptionSpec.builder("--" + name)
-                                .type(String.class)
-                                .hidden(true)
-                                .build()));
                 command.addOption(OptionSpec.builder("--" + setting.name())
                         .type(String.class)
                         .paramLabel(setting.label())
@@ -96,9 +90,6 @@ abstract class ServerCommand extends BaseCommand {
             if (option != null) {
                 options.put(setting.name(), option.getValue());
             }
-            DeprecatedNames.of(setting)
-                    .filter(name -> parsed.hasMatchedOption("--" + name))
-                    .ifPresent(name -> options.put(name, parsed.matchedOptionValue("--" + name, "")));
         }
         return Settings.resolve(options, console().environment(), parsed.matchedOptionValue(CONFIG, (Path) null));
     }
@@ -108,7 +99,6 @@ abstract class ServerCommand extends BaseCommand {
         Logging.setLevel(settings.get(Settings.LOG_LEVEL));
         Logging.setFormat(settings.get(Settings.LOG_FORMAT));
         settings.warnings().forEach(log()::warn);
-        settings.deprecations().forEach(log()::warn);
         return settings;
     }
 

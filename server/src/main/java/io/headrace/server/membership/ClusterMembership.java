@@ -87,6 +87,7 @@ public final class ClusterMembership {
     /** Joins the cluster, creating it if necessary, and waits until the node name is available. */
     public Member join(Path data, SessionFile session) throws IOException, InterruptedException {
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
+            admin.verifyBaseline();
             ClusterMetadata facts = validatePartitionCounts(
                     admin.getOrCreateMetadata(layout(UUID.randomUUID().toString(), settings)));
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();

@@ -37,7 +37,6 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
     private final HandoverTracker handovers;
     private volatile ClusterView view = ClusterView.EMPTY;
     private volatile boolean current;
-    private volatile boolean hasOlderNodes;
     private final List<ClusterRegistry.Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile Function<String, CompletionStage<Void>> livenessCheck =
             node -> CompletableFuture.completedFuture(null);
@@ -86,11 +85,6 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
         return current;
     }
 
-    /** Returns whether any live node runs a version before 0.3.0. */
-    public boolean hasOlderNodes() {
-        return hasOlderNodes;
-    }
-
     /** Returns whether a handover in progress may delay segment lookups on this node. */
     boolean isHandingOver() {
         return !handovers.allSettled();
@@ -134,7 +128,6 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
     public void onViewChanged(ClusterView newView) {
         view = newView;
         current = true;
-        hasOlderNodes = !newView.followsAssignment();
         handovers.onViewChanged(newView);
         listeners.forEach(listener -> listener.onViewChanged(newView));
     }

@@ -341,7 +341,7 @@ public final class ClusterNode {
             return router -> {};
         }
         gatewayClient = Optional.of(client);
-        Listeners.Routes routes = listeners.gatewayRoutes(client, all.streams, all.state::hasOlderNodes);
+        Listeners.Routes routes = listeners.gatewayRoutes(client, all.streams);
         DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, List::of);
         return router -> {
             routes.mount(router);

@@ -61,7 +61,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Starts a server's listeners and registers them for shutdown. */
@@ -249,10 +248,9 @@ public final class Listeners {
      * Returns the routes for the admin API, the console and the data API. The data API reads and writes events through
      * the client.
      */
-    Routes gatewayRoutes(
-            HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams, BooleanSupplier hasOlderNodes) {
+    Routes gatewayRoutes(HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
         return router -> {
-            DataApi.mount(router, gatewayVertx, client, gateway).setOlderNodeCheck(hasOlderNodes);
+            DataApi.mount(router, gatewayVertx, client, gateway);
             AdminApi.mount(router, gatewayVertx, streams);
             ConsoleRoutes.mount(router);
         };

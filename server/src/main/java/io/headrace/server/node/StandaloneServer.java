@@ -173,7 +173,7 @@ public final class StandaloneServer {
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         listeners.monitorReaderGroups(streams, client, metrics.metrics());
-        Listeners.Routes gateway = listeners.gatewayRoutes(client, streams, () -> false);
+        Listeners.Routes gateway = listeners.gatewayRoutes(client, streams);
         DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, health::reportedProblems);
         StorageCompactor compactor = started.add(
                 "compactor", new StorageCompactor(journal, tier2, health::problems), StorageCompactor::close);

@@ -90,9 +90,8 @@ public final class ClusterRebuild {
                 .orElseThrow(() ->
                         CommandException.badUsage("--tier2 is required: specify the cluster's long-term storage"));
         String id = ClusterLabel.readId(address, StorageOptions.DEFAULTS)
-                .orElseThrow(() -> CommandException.failed(
-                        address + " contains no cluster data: mount it, or correct --tier2. Storage used"
-                                + " only by version 0.1.0 does not support rebuilds"));
+                .orElseThrow(() ->
+                        CommandException.failed(address + " contains no cluster data: mount it, or correct --tier2"));
         ChunkStorage storage = open(address);
         ClusterMetadata facts = new ClusterLabel(GuardedStorage.readOnly(storage))
                 .layout()
@@ -113,6 +112,7 @@ public final class ClusterRebuild {
         LogOptions options = ClusterStorage.logOptions(settings, zooKeeper, ClusterSecurity.of(settings));
         ClusterAdmin admin =
                 started.add("ZooKeeper", ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS), ClusterAdmin::close);
+        admin.verifyBaseline();
         requireStoppedNodes(admin);
         if (admin.bookies().isEmpty()) {
             throw CommandException.failed(

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * cluster          the ID of the cluster
- * cluster-layout   the CRC32C of the next line in hexadecimal, then its {@link ClusterMetadata} as JSON; since 0.2.0
+ * cluster-layout   the CRC32C of the next line in hexadecimal, then its {@link ClusterMetadata} as JSON
  * </pre>
  */
 public final class ClusterLabel {

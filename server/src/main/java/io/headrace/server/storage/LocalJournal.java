@@ -68,22 +68,13 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
     /** Limits the liveness table of retained files to a sixteenth of the heap. */
     private static final int HEAP_DIVISOR = 16;
 
-    /** The directory in which builds before 0.1.0 stored BookKeeper and ZooKeeper data. */
-    private static final String LEGACY_DIRECTORY = "storage";
-
     /**
      * Opens or creates the journal. Blocks while reading it.
      *
      * @param data a data directory locked by this process
-     * @throws StartException if the disk is full, the journal is missing or corrupt, or the directory has the pre-0.1.0
-     *     format
+     * @throws StartException if the disk is full, or the journal is missing or corrupt
      */
     public static LocalJournal open(Path data, Settings settings) throws IOException {
-        if (Files.exists(data.resolve(LEGACY_DIRECTORY))) {
-            throw new StartException("the data directory " + data + " was written by a build of Headrace from before"
-                    + " 0.1.0 (commit 37e8916c or older), which kept its log in BookKeeper: only that build can read it."
-                    + " Choose another directory with --data");
-        }
         Path directory = data.resolve("journal");
         if (!JournalLogStore.exists(directory)) {
             if (Files.exists(data.resolve(CHECKPOINTS))) {

@@ -226,17 +226,4 @@ final class SettingsTest {
                 .isThrownBy(() -> Settings.resolve(commandLine, Map.of(), file))
                 .satisfies(e -> assertThat(e.getMessage()).contains(parts));
     }
-
-    @Test
-    void acceptsDeprecatedNamesAndWarnsOnce() throws IOException {
-        Path file = file("token-life=7s\naudit-life=2h\nscaling-pace=2\nscaling-speedup=3\nreader-permission=read");
-        Settings settings =
-                Settings.resolve(Map.of("token-life", "9s"), Map.of("HEADRACE_READERS_NEED", "read_update"), file);
-        assertThat(settings.text(Settings.TOKEN_TTL)).isEqualTo("9s");
-        assertThat(settings.text(Settings.READER_PERMISSION)).isEqualTo("read_update");
-        assertThat(settings.text(Settings.AUDIT_RETENTION)).isEqualTo("2h");
-        assertThat(settings.get(Settings.SCALING_SPEEDUP)).isEqualTo(3);
-        assertThat(settings.deprecations()).hasSize(4).contains("token-life is deprecated; use token-ttl");
-        assertThat(settings.warnings()).isEmpty();
-    }
 }

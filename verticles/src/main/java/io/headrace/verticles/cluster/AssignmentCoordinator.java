@@ -77,7 +77,6 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
     /** Returns the ID of the node that receives load reports, or empty if this node is not a cluster member. */
     public Optional<String> activeNode() {
         return view.nodes().values().stream()
-                .filter(NodeInfo::followsAssignment)
                 .map(NodeInfo::id)
                 .min(Comparator.naturalOrder())
                 .filter(node -> view.nodes().containsKey(nodeId));
@@ -141,7 +140,7 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
     public void balance() {
         round++;
         reports.values().removeIf(report -> round - report.round > REPORT_ROUNDS);
-        if (!isActive() || storeMembershipChanges() || !view.followsAssignment()) {
+        if (!isActive() || storeMembershipChanges()) {
             return;
         }
         long now = clock.getAsLong();

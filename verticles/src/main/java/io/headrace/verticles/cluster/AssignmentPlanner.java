@@ -160,10 +160,10 @@ public final class AssignmentPlanner {
             if (nodes.isEmpty()) {
                 return;
             }
-            if (!view.followsAssignment() || !stored.nodes().keySet().containsAll(partitions)) {
+            if (!stored.nodes().keySet().containsAll(partitions)) {
                 Placement.assign(partitions, nodes)
                         .forEach((partition, node) -> reassign(
-                                partition, node, "placement by hash, because a node runs a version before 0.3.0"));
+                                partition, node, "placement by hash, because the stored assignment is incomplete"));
                 return;
             }
             List<String> orphans = new ArrayList<>();

@@ -2,6 +2,7 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Role;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,9 +35,12 @@ public record ClusterView(
         this(session, nodes, owners, Map.of(), PartitionAssignment.NONE);
     }
 
-    /** Returns whether all live nodes follow the stored assignment. Otherwise they all use placement by hash. */
-    public boolean followsAssignment() {
-        return nodes.values().stream().allMatch(NodeInfo::followsAssignment);
+    /** Returns the highest level that all live nodes understand, or the baseline if no node is known. */
+    public FeatureLevel featureLevel() {
+        return nodes.values().stream()
+                .map(NodeInfo::featureLevel)
+                .min(Comparator.comparingInt(FeatureLevel::number))
+                .orElse(FeatureLevel.BASELINE);
     }
 
     /** Returns whether both views have the same inputs for {@link AssignmentPlanner#targets}. */

@@ -25,7 +25,7 @@ import java.util.Set;
  * @param rejected the partitions that the node cannot open because of a local disk failure, to be assigned to other
  *     nodes
  * @param hazelcast the advertised Hazelcast endpoint, or empty if the node does not use Hazelcast
- * @param followsAssignment whether the node follows the stored {@link PartitionAssignment}; false before version 0.3.0
+ * @param featureLevel the highest level that the node understands
  */
 public record NodeInfo(
         String id,
@@ -37,7 +37,7 @@ public record NodeInfo(
         int weight,
         Set<String> rejected,
         Optional<Endpoint> hazelcast,
-        boolean followsAssignment) {
+        FeatureLevel featureLevel) {
     private static final int FORMAT = 1;
 
     public NodeInfo {
@@ -55,22 +55,22 @@ public record NodeInfo(
     /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
-        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty(), true);
+        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty(), FeatureLevel.LATEST);
     }
 
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
-        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast, followsAssignment);
+        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast, featureLevel);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast, followsAssignment);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast, featureLevel);
     }
 
     /** Returns a copy with the given Hazelcast endpoint. */
     public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint, followsAssignment);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint, featureLevel);
     }
 
     /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
@@ -89,7 +89,8 @@ public record NodeInfo(
                 .put("weight", weight)
                 .put("refused", new JsonArray(rejected.stream().sorted().toList()));
         hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
-        return followsAssignment ? json.put("assignment", true) : json;
+        // Without the flag, 0.3.0 nodes would ignore the stored assignment.
+        return json.put("assignment", true).put("level", featureLevel.number());
     }
 
     private static Set<Role> sorted(Collection<Role> roles) {
@@ -112,8 +113,7 @@ public record NodeInfo(
                 }
             }
             Set<String> rejected = new HashSet<>();
-            // Older versions do not write this field.
-            json.getJsonArray("refused", new JsonArray()).forEach(partition -> rejected.add((String) partition));
+            json.getJsonArray("refused").forEach(partition -> rejected.add((String) partition));
             return new NodeInfo(
                     json.getString("id"),
                     Endpoint.parse(json.getString("store")),
@@ -124,7 +124,7 @@ public record NodeInfo(
                     json.getInteger("weight"),
                     rejected,
                     Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse),
-                    json.getBoolean("assignment", false));
+                    new FeatureLevel(json.getInteger("level", FeatureLevel.BASELINE.number())));
         } catch (ClassCastException | NullPointerException e) {
             throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Makes the first assignment of partitions to nodes. Versions before 0.3.0 use no other, so its results must not change.
+ * Makes the first assignment of partitions to nodes. Nodes of all versions must agree on it, so its results must not change.
  * It uses weighted rendezvous hashing ("highest random weight", Thaler and Ravishankar 1998) with bounded loads: each partition
  * goes to the highest-scoring node with spare capacity. The distribution is as even as the weights allow, and few
  * partitions move when a node joins or leaves.

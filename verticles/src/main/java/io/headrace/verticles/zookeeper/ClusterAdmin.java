@@ -2,6 +2,7 @@
 package io.headrace.verticles.zookeeper;
 
 import io.headrace.codecs.node.Endpoint;
+import io.headrace.engine.log.LogException;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
@@ -92,6 +93,29 @@ public final class ClusterAdmin implements AutoCloseable {
                         "cannot parse " + RegistryPaths.METADATA + " in ZooKeeper: " + e.getMessage(), e);
             }
         });
+    }
+
+    /**
+     * Verifies, without writing, that the cluster was not created by a version before 0.3.0, even if it was upgraded later.
+     *
+     * <p>Version 0.3.0 did not record this, but the creation order of znodes shows it. A node creates {@code nodes} and,
+     * since 0.3.0, {@code sessions} before it opens any log. A rebuild creates logs before both or after both. Only an
+     * older node therefore creates a log between the two.
+     *
+     * @throws LogException if the cluster is older
+     */
+    public void verifyBaseline() throws InterruptedException {
+        // Read in reverse creation order, because other nodes may be creating the cluster.
+        long log = creationOrder(RegistryPaths.LOGS + "/segments-0");
+        if (log < creationOrder(RegistryPaths.SESSIONS) && creationOrder(RegistryPaths.NODES) < log) {
+            throw LogException.olderFormat("this cluster's data");
+        }
+    }
+
+    /** Returns the ID of the transaction that created a znode, or the maximum value if it does not exist. */
+    private long creationOrder(String path) throws InterruptedException {
+        Stat stat = new Stat();
+        return bytes(path, stat).isPresent() ? stat.getCzxid() : Long.MAX_VALUE;
     }
 
     /** Returns the cluster metadata, initializing it to {@code proposed} if it does not exist. */

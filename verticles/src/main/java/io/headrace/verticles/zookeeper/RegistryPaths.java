@@ -26,6 +26,9 @@ final class RegistryPaths {
     /** Has one ephemeral child per node session; see {@link SessionMarker}. */
     static final String SESSIONS = ROOT + "/sessions";
 
+    /** Has one child per partition, which its first owner creates. */
+    static final String LOGS = ROOT + "/logs";
+
     private RegistryPaths() {}
 
     static String session(long id) {

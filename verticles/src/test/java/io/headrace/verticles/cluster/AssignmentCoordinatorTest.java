@@ -2,7 +2,6 @@
 package io.headrace.verticles.cluster;
 
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
-import static io.headrace.verticles.cluster.NodeInfoFixtures.olderNode;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,18 +57,6 @@ final class AssignmentCoordinatorTest {
                         "the weight of n3 rose to 3",
                         "the weight of n3 fell to 2",
                         "n3 was drained or stopped");
-    }
-
-    @Test
-    void usesHashPlacementWhileOlderNodeIsRunning() {
-        Model cluster = new Model(60, 3);
-        cluster.put(olderNode("a", 1));
-        cluster.overload("n1");
-        cluster.rounds(10);
-        Map<String, String> byHash = Placement.assign(cluster.names, cluster.nodes.values());
-        assertThat(cluster.owners).isEqualTo(byHash);
-        cluster.put(node("a", 1));
-        assertThat(cluster.owners).as("after the upgrade").isEqualTo(byHash);
     }
 
     @Test

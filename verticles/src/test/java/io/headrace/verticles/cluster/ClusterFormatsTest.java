@@ -30,17 +30,23 @@ final class ClusterFormatsTest {
     void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
                 + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
-                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true}";
+                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true,\"level\":1}";
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);
     }
 
     @Test
-    void defaultsToNoRejectedPartitions() {
-        JsonObject older = NODE.toJson();
-        older.remove("refused");
-        assertThat(NodeInfo.fromJson(older)).isEqualTo(NODE);
+    void usesLowestFeatureLevelOfLiveNodes() {
+        JsonObject baseline = NODE.toJson();
+        baseline.remove("level");
+        NodeInfo newer = NodeInfoFixtures.newerNode("n2", 1);
+        ClusterView mixed = new ClusterView(1, Map.of("n1", NodeInfo.fromJson(baseline), "n2", newer), Map.of());
+        assertThat(mixed.featureLevel()).isEqualTo(FeatureLevel.BASELINE);
+        assertThat(mixed.featureLevel().supports(newer.featureLevel())).isFalse();
+        ClusterView upgraded = new ClusterView(1, Map.of("n2", newer), Map.of());
+        assertThat(upgraded.featureLevel().supports(newer.featureLevel())).isTrue();
+        assertThat(ClusterView.EMPTY.featureLevel()).isEqualTo(FeatureLevel.BASELINE);
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.Role;
-import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,11 +17,9 @@ public final class NodeInfoFixtures {
         return new NodeInfo(id, ENDPOINT, ENDPOINT, ENDPOINT, ENDPOINT, EnumSet.allOf(Role.class), weight);
     }
 
-    /** Returns the registration that a version before 0.3.0 writes. */
-    public static NodeInfo olderNode(String id, int weight) {
-        JsonObject json = node(id, weight).toJson();
-        json.remove("assignment");
-        return NodeInfo.fromJson(json);
+    /** Returns the registration of a version with the next feature level. */
+    public static NodeInfo newerNode(String id, int weight) {
+        return NodeInfo.fromJson(node(id, weight).toJson().put("level", FeatureLevel.LATEST.number() + 1));
     }
 
     public static List<String> partitions(String kind, int count) {

@@ -2,8 +2,8 @@
 package io.headrace.verticles.zookeeper;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.verticles.cluster.NodeInfoFixtures.newerNode;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
-import static io.headrace.verticles.cluster.NodeInfoFixtures.olderNode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -33,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ZooKeeperRegistryTest {
     private static final int SESSION_MILLIS = 20_000;
@@ -119,11 +123,44 @@ final class ZooKeeperRegistryTest {
     @Test
     void restoresFieldsThatOlderVersionDroppedFromRegistration() throws Exception {
         ZooKeeperRegistry registry = startRegistry("a", listener);
-        registerBoth(registry, startRegistry("b", otherListener));
-        overwrite(RegistryPaths.node("a"), olderNode("a", 2).toJson().encode());
-        listener.await(view -> view.nodes().containsValue(olderNode("a", 2)));
+        startRegistry("b", otherListener).register(node("b", 1));
+        registry.register(newerNode("a", 1));
+        listener.await(view -> view.nodes().size() == 2);
+        overwrite(RegistryPaths.node("a"), node("a", 2).toJson().encode());
+        listener.await(view -> view.nodes().containsValue(node("a", 2)));
         registry.reject(Set.of());
-        otherListener.await(view -> view.nodes().containsValue(node("a", 2)));
+        otherListener.await(view -> view.nodes().containsValue(newerNode("a", 2)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "empty, logs, true",
+        "starting, logs nodes, true",
+        "current, logs nodes sessions logs/segments-0, true",
+        "rebuilt, logs logs/segments-0, true",
+        "restarted, logs logs/segments-0 nodes sessions, true",
+        "older, logs nodes logs/segments-0, false",
+        "upgraded, logs nodes logs/segments-0 sessions, false"
+    })
+    void rejectsOnlyClustersCreatedBeforeBaseline(String cluster, String znodes, boolean isSupported) throws Exception {
+        String root = "/" + cluster + RegistryPaths.ROOT;
+        List<String> paths = new ArrayList<>(List.of("/" + cluster, root));
+        List.of(znodes.split(" ", -1)).forEach(name -> paths.add(root + "/" + name));
+        ZooKeeper client = new ZooKeeper(ensemble.connectString(), SESSION_MILLIS, event -> {});
+        try {
+            for (String path : paths) {
+                client.create(path, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+            }
+        } finally {
+            client.close();
+        }
+        try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString() + "/" + cluster, SESSION_MILLIS)) {
+            if (isSupported) {
+                admin.verifyBaseline();
+            } else {
+                assertThatThrownBy(admin::verifyBaseline).hasMessageContainingAll("before 0.3.0", "headrace mirror");
+            }
+        }
     }
 
     private static PartitionAssignment assignedTo(String node, int version) {

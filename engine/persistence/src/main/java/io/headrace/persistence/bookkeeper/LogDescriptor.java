@@ -2,6 +2,7 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.Checkpoint;
+import io.headrace.engine.log.LogException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -13,8 +14,7 @@ import java.util.zip.CRC32C;
 /**
  * The persistent metadata of a log, stored in its znode.
  *
- * <p>The storage format is version 3, big-endian. Version 2 has the same layout; the version was incremented to prevent
- * 0.1.0 nodes, which cannot read checksummed chunks, from opening a partition that a later release has owned.
+ * <p>The storage format is version 3, big-endian.
  *
  * <pre>
  * i32 magic "HRLD" | u8 version
@@ -35,7 +35,6 @@ import java.util.zip.CRC32C;
 record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint> checkpoints, List<LedgerRef> ledgers) {
     private static final int MAGIC = 0x48524C44;
     private static final int VERSION = 3;
-    private static final int MIN_VERSION = 2;
     private static final int FIXED_BYTES = 4 + 1 + 8 + 16 + 8 + 1 + 4 + 4;
     private static final int CHECKPOINT_BYTES = 8 + 2;
     private static final int LEDGER_BYTES = 16;
@@ -122,7 +121,8 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
     /**
      * Deserializes a descriptor.
      *
-     * @throws IllegalArgumentException if the data is corrupt or has an unsupported version
+     * @throws IllegalArgumentException if the data is corrupt
+     * @throws LogException if the data is intact but has another version
      */
     static LogDescriptor decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -130,13 +130,15 @@ record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint>
             if (in.getInt() != MAGIC) {
                 throw new IllegalArgumentException("invalid magic number");
             }
-            int version = in.get();
-            if (version < MIN_VERSION || version > VERSION) {
-                throw new IllegalArgumentException(
-                        "unsupported format version " + version + ", expected " + MIN_VERSION + " to " + VERSION);
-            }
+            int version = Byte.toUnsignedInt(in.get());
             if (in.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
                 throw new IllegalArgumentException("checksum mismatch");
+            }
+            if (version != VERSION) {
+                throw version < VERSION
+                        ? LogException.olderFormat("the log")
+                        : LogException.newerFormat(
+                                "log descriptor has unsupported format version " + version + ", expected " + VERSION);
             }
             long epoch = in.getLong();
             UUID attempt = new UUID(in.getLong(), in.getLong());

@@ -58,7 +58,8 @@ final class LogDescriptorStore {
     }
 
     /**
-     * Reads the latest descriptor. Fails with CORRUPT if it cannot be decoded, and with UNAVAILABLE on any other error.
+     * Reads the latest descriptor. Fails with CORRUPT or UNSUPPORTED_FORMAT if it cannot be decoded, and with
+     * UNAVAILABLE on any other error.
      */
     void read(String partition, Callback<VersionedDescriptor> callback) {
         new ReadOperation(partition, callback, System.nanoTime()).attempt();
@@ -139,6 +140,9 @@ final class LogDescriptorStore {
             LogDescriptor descriptor;
             try {
                 descriptor = LogDescriptor.decode(data);
+            } catch (LogException e) {
+                callback.failed(e);
+                return;
             } catch (IllegalArgumentException e) {
                 callback.failed(new LogException(
                         LogException.Kind.CORRUPT,

@@ -97,7 +97,7 @@ public record ReplicationReport(
         try {
             descriptor = LogDescriptor.decode(
                     metadata.zooKeeper().getData(LogDescriptorStore.ROOT + "/" + partition, false, null));
-        } catch (IllegalArgumentException | KeeperException.NoNodeException e) {
+        } catch (IllegalArgumentException | LogException | KeeperException.NoNodeException e) {
             // An unreadable descriptor is reported by the partition's owner.
             return List.of();
         }

@@ -103,7 +103,7 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      *
      * @param onFailure called on any thread with the reason when the journal can no longer be written. The process
      *     should then exit; acknowledged data is recovered on restart
-     * @throws CorruptJournalException if the journal is corrupt or has an unsupported version; no files are modified in that
+     * @throws CorruptJournalException if the journal is corrupt; no files are modified in that
      *     case
      * @throws IOException if the directory cannot be read or written
      */
@@ -130,9 +130,16 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
                 && new FileSystemDirectory(directory).list().stream().anyMatch(JournalRecovery::belongsToJournal);
     }
 
-    /** Deletes the spare files kept for reuse. Must be called before the journal is opened. */
+    /**
+     * Deletes the spare files kept for reuse. Must be called before the journal is opened.
+     *
+     * @throws LogException if the journal has an unsupported format; no files are deleted in that case
+     */
     public static void deleteSpares(JournalOptions options) throws IOException {
         JournalDirectory directory = new FileSystemDirectory(options.directory());
+        if (directory.list().contains(JournalFormat.FILE)) {
+            JournalFormat.read(directory);
+        }
         for (String name : directory.list()) {
             if (JournalFile.isSpareName(name)) {
                 directory.delete(name);

@@ -57,12 +57,6 @@ final class JournalRecovery {
                 .max()
                 .orElse(0);
         recovery.sealTail();
-        if (!format.isCurrent()) {
-            long lastFile =
-                    recovery.files.stream().mapToLong(JournalFile::number).max().orElse(0);
-            format = format.upgrade(lastFile);
-            format.write(directory);
-        }
         Journal journal =
                 new Journal(directory, format, fileBytes, recovery.files, recovery.end, newest, recovery.spares);
         return new RecoveryResult(

@@ -33,8 +33,8 @@
  * </pre>
  *
  * <p>{@code file} is the number in the file name. {@code tag} is that number XOR the identity; it distinguishes an
- * entry from stale data, even from an event crafted to look like an entry. Files numbered below {@code first-masked} in
- * {@code format} were written by version 1 and use the plain file number. {@code synced} is the offset up to which the
+ * entry from stale data, even from an event crafted to look like an entry.
+ * {@code synced} is the offset up to which the
  * file had been synced when the entry was written. To inspect a file, run {@code xxd FILE | grep HRJE}.
  *
  * <p><b>The journal ends</b> at the first incomplete entry in the newest file. That entry was not synced, so neither it
@@ -54,8 +54,7 @@
  * in the same way even below the budget, one at a time.
  *
  * <p><b>Sharing.</b> Long-term storage may hold a hard link to a journal file ({@code tiering.retained}). The journal
- * then only unlinks the file when it becomes obsolete, and may receive it back as a spare much later. Format version 3
- * keeps out older servers, which would overwrite such a file.
+ * then only unlinks the file when it becomes obsolete, and may receive it back as a spare much later.
  */
 @NullMarked
 package io.headrace.persistence.journal;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import io.headrace.engine.log.LogException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -67,7 +68,8 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
     /**
      * Deserializes a manifest.
      *
-     * @throws IllegalArgumentException if the data is corrupt or has an unsupported version
+     * @throws IllegalArgumentException if the data is corrupt
+     * @throws LogException if the data is intact but has a newer version
      */
     static Manifest decode(ByteBuf in) {
         try {
@@ -75,12 +77,13 @@ record Manifest(long frame, StoredFile snapshot, List<StoredFile> tables, Map<St
                 throw new IllegalArgumentException("invalid magic number");
             }
             int version = in.readUnsignedByte();
-            if (version != VERSION) {
-                throw new IllegalArgumentException("unsupported format version " + version + ", expected " + VERSION);
-            }
             int end = in.writerIndex() - CRC_BYTES;
             if (in.getInt(end) != checksum(in.slice(0, end))) {
                 throw new IllegalArgumentException("checksum mismatch");
+            }
+            if (version != VERSION) {
+                throw LogException.newerFormat(
+                        "checkpoint manifest has unsupported format version " + version + ", expected " + VERSION);
             }
             long frame = in.readLong();
             StoredFile snapshot = readFile(in);

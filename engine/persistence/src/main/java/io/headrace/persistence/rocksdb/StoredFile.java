@@ -10,7 +10,7 @@ package io.headrace.persistence.rocksdb;
  * @param crc the CRC32C of the content
  */
 record StoredFile(String name, String chunk, long length, int crc) {
-    /** Chunk name suffix for the second copy. Checkpoints written by version 0.1.0 have no second copies. */
+    /** Chunk name suffix for the second copy. */
     static final String COPY_SUFFIX = ".copy";
 
     StoredFile copy() {

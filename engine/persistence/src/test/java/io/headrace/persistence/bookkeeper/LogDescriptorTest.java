@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.persistence.bookkeeper.LogDescriptor.LedgerRef;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class LogDescriptorTest {
@@ -22,22 +24,24 @@ class LogDescriptorTest {
             List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)));
 
     /**
-     * {@link #DESCRIPTOR} plus an older checkpoint, encoded in format version 2. Do not change: existing znodes use
+     * {@link #DESCRIPTOR} plus an older checkpoint, encoded in format version 3. Do not change: existing znodes use
      * this format.
      */
-    private static final String VERSION_2 = "48524c44" + "02" + "0000000000000007" + "0123456789abcdeffedcba9876543210"
+    private static final String VERSION_3 = "48524c44" + "03" + "0000000000000007" + "0123456789abcdeffedcba9876543210"
             + "000000000000000c" + "02" + "000000000000000b" + "0002" + "3432" + "0000000000000004" + "0003" + "612f62"
             + "00000002" + "0000000000000003" + "0000000000000009" + "0000000000000005" + "0000010000000000"
-            + "35b4db68";
+            + "3e58387f";
 
     private static final LogDescriptor WITH_TWO_CHECKPOINTS =
             DESCRIPTOR.withCheckpoints(List.of(new Checkpoint("42", 11), new Checkpoint("a/b", 4)));
 
     @Test
-    void writesFormat3AndReadsFormat2() {
-        String version3 = VERSION_2.replace("48524c4402", "48524c4403").replace("35b4db68", "3e58387f");
-        assertThat(HexFormat.of().formatHex(WITH_TWO_CHECKPOINTS.encode())).isEqualTo(version3);
-        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_2))).isEqualTo(WITH_TWO_CHECKPOINTS);
+    void roundTripsFormat3AndRejectsFormat2() {
+        assertThat(HexFormat.of().formatHex(WITH_TWO_CHECKPOINTS.encode())).isEqualTo(VERSION_3);
+        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_3))).isEqualTo(WITH_TWO_CHECKPOINTS);
+        String version2 = VERSION_3.replace("48524c4403", "48524c4402").replace("3e58387f", "35b4db68");
+        assertThatThrownBy(() -> LogDescriptor.decode(HexFormat.of().parseHex(version2)))
+                .hasMessageContaining("before 0.3.0");
     }
 
     @Test
@@ -62,7 +66,11 @@ class LogDescriptorTest {
     void rejectsNewerFormatVersion() {
         byte[] newer = DESCRIPTOR.encode();
         newer[4] = 4;
-        assertThatThrownBy(() -> LogDescriptor.decode(newer)).hasMessageContaining("unsupported format version 4");
+        CRC32C crc = new CRC32C();
+        crc.update(newer, 0, newer.length - 4);
+        ByteBuffer.wrap(newer).putInt(newer.length - 4, (int) crc.getValue());
+        assertThatThrownBy(() -> LogDescriptor.decode(newer))
+                .hasMessageContainingAll("unsupported format version 4", "newer format");
     }
 
     @Test

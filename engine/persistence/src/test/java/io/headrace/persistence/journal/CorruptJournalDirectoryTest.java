@@ -4,6 +4,7 @@ package io.headrace.persistence.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.PartitionLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,6 +19,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Verifies that a corrupt journal directory is rejected with a single-line error and left unmodified. */
 class CorruptJournalDirectoryTest {
@@ -54,9 +57,13 @@ class CorruptJournalDirectoryTest {
     }
 
     private void assertRejected(String message) throws IOException {
+        assertRejected(CorruptJournalException.class, message);
+    }
+
+    private void assertRejected(Class<? extends Exception> type, String message) throws IOException {
         Map<String, ByteBuffer> before = contents();
         assertThatThrownBy(() -> JournalLogStore.open(options(directory), reason -> {}))
-                .isInstanceOf(CorruptJournalException.class)
+                .isInstanceOf(type)
                 .hasMessageContaining(message)
                 .hasMessageNotContaining("\n");
         assertThat(contents()).isEqualTo(before);
@@ -128,7 +135,19 @@ class CorruptJournalDirectoryTest {
     @Test
     void rejectsNewerFormatVersion() throws IOException {
         ChecksummedTextFile.write(new FileSystemDirectory(directory), "format", "headrace journal 4\nidentity 1\n");
-        assertRejected("another version of Headrace (\"headrace journal 4\")");
+        assertRejected(LogException.class, "\"headrace journal 4\": the data has a newer format");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, ''", "2, first-masked 1", "3, first-masked 2"})
+    void rejectsJournalFromBeforeBaseline(int version, String masking) throws IOException {
+        ChecksummedTextFile.write(
+                new FileSystemDirectory(directory),
+                "format",
+                "headrace journal " + version + "\nidentity 1\n" + masking + "\n");
+        assertRejected(LogException.class, "headrace mirror");
+        assertThatThrownBy(() -> JournalLogStore.deleteSpares(options(directory)))
+                .hasMessageContaining("before 0.3.0");
     }
 
     @Test

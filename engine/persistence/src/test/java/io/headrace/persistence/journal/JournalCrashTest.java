@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -106,27 +105,6 @@ class JournalCrashTest {
 
         assertThat(JournalRecovery.open(disk, FILE_BYTES).partitions().get(0).end())
                 .isEqualTo(2);
-    }
-
-    @Test
-    void upgradesVersion1Journal() throws IOException {
-        MemoryDirectory disk = new MemoryDirectory(1);
-        JournaledPartition partition = createJournal(disk);
-        ChecksummedTextFile.write(disk, JournalFormat.FILE, "headrace journal 1\nidentity 2a\n");
-        Journal journal = new Journal(disk, JournalFormat.read(disk), FILE_BYTES, List.of(), 0, 0, List.of());
-        for (long frame = 1; frame <= 3; frame++) {
-            journal.add(partition.name(), partition.frames(), 1, frame, Unpooled.wrappedBuffer(new byte[100]));
-            journal.commit();
-            RecoveryResult recovered = JournalRecovery.open(disk, FILE_BYTES);
-            journal = recovered.journal();
-            partition = recovered.partitions().get(0);
-            assertThat(partition.frames().firstMissing(1)).isEqualTo(frame + 1);
-        }
-        assertThat(JournalFormat.read(disk)).isEqualTo(new JournalFormat(42, 2, true));
-        assertThat(LongStream.of(1, 2, 3).map(file -> ByteBuffer.wrap(disk.bytes(JournalFile.name(file)))
-                        .getLong(JournalFile.SECTOR_BYTES + 8)))
-                .as("file tags, with the second and third masked by 0x2a")
-                .containsExactly(1L, 0x28L, 0x29L);
     }
 
     /** Creates a journal with one partition descriptor. */

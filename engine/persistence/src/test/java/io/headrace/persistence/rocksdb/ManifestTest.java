@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class ManifestTest {
@@ -53,7 +54,11 @@ class ManifestTest {
     @Test
     void rejectsNewerFormatVersion() {
         ByteBuf newer = Unpooled.copiedBuffer(bytes()).setByte(4, 2);
-        assertThatThrownBy(() -> Manifest.decode(newer)).hasMessageContaining("unsupported format version 2");
+        CRC32C crc = new CRC32C();
+        crc.update(newer.nioBuffer(0, newer.writerIndex() - 4));
+        newer.setInt(newer.writerIndex() - 4, (int) crc.getValue());
+        assertThatThrownBy(() -> Manifest.decode(newer))
+                .hasMessageContainingAll("unsupported format version 2", "newer format");
     }
 
     private static void assertRejected(ByteBuf bytes) {

@@ -33,8 +33,6 @@ import org.slf4j.LoggerFactory;
  * Joins consecutive small chunks of a segment into larger ones, one join at a time. Each join is logged before it
  * starts. So that no partial target is left behind, this owner or the next retries the same join until its outcome is
  * known. Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
- *
- * <p>Chunks without checksums are not joined, because that would add valid checksums to unverified data.
  */
 final class ChunkJoiner {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkJoiner.class);
@@ -240,7 +238,6 @@ final class ChunkJoiner {
     private boolean isSmall(Chunk chunk) {
         return chunk.length() <= limits.rolloverBytes() / 2
                 && ((access.readableBeforeSeal() && !access.referencesLog()) || chunk.length() < LARGE_OBJECT_BYTES)
-                && state.chunks().hasChecksums(chunk.number())
                 && !excluded.contains(chunk.number())
                 && !state.chunks().isJoining(chunk.number())
                 && !writer.isOpen(chunk.number());

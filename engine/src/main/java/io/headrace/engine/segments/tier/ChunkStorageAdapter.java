@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the storage by chunk number and delivers its responses in a partition turn. Chunks are named
- * {@code partition-tag/number-epoch}, with a hexadecimal tag, followed by {@link ChunkName#CHECKSUM_SUFFIX} unless
- * written by version 0.1.0.
+ * {@code partition-tag/number-epoch}, with a hexadecimal tag, followed by {@link ChunkName#CHECKSUM_SUFFIX}.
  */
 final class ChunkStorageAdapter {
     private static final long INITIAL_BACKOFF_MILLIS = 100;

@@ -98,11 +98,8 @@ final class ChunkVerifier {
                     bytes.release();
                     inFlight.remove(step);
                     state.damage().markVerified(step.segment, step.offset, step.offset + length, turn);
-                    boolean checked = state.chunks().hasChecksums(step.chunk.number());
                     turn.reply(
-                            step.replyTo,
-                            new SegmentReply.Verified(
-                                    step.segment, step.offset + length, checked ? length : 0, checked ? 0 : length, 0));
+                            step.replyTo, new SegmentReply.Verified(step.segment, step.offset + length, length, 0, 0));
                 },
                 (failure, turn) -> {
                     inFlight.remove(step);

@@ -265,7 +265,7 @@ public final class TieringManager {
         if (!chunks.storage().equals(identity)) {
             new TierRecord.Storage(turn.random().nextLong(), identity).logTo(turn);
         }
-        if (!chunks.hasChecksums(chunks.next())) {
+        if (chunks.firstWithChecksums() == 0) {
             new TierRecord.ChecksumsEnabled(chunks.next()).logTo(turn);
         }
         transitionTo(TierStatus.State.RUNNING, turn);

@@ -55,8 +55,6 @@ final class TierCommand implements Callable<Integer> {
         return row.with("address", tier.getString("address"))
                 .with("state", tier.getString("state"))
                 .withBytes("logBytes", tier.getLong("logBytes"))
-                // Only 0.2 servers report this field, but fields are never removed from the JSON output.
-                .withJsonOnly("staysInLogBytes", tier.getLong("staysInLogBytes", 0L))
                 .withBytes("waitingBytes", tier.getLong("waitingBytes"))
                 .withBytes("mostWaitingBytes", tier.getLong("mostWaitingBytes"))
                 .with("waitingSeconds", tier.getLong("waitingSeconds"))

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 final class ConfigFileReader {
     private ConfigFileReader() {}
 
-    /** Returns the values by current setting name, and adds a warning for each deprecated name. */
-    static Map<String, String> read(Path file, Map<String, String> deprecations) {
+    /** Returns the values by setting name. */
+    static Map<String, String> read(Path file) {
         Properties properties = new Properties();
         try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             properties.load(reader);
@@ -32,9 +32,8 @@ final class ConfigFileReader {
                     + " (backslashes must be doubled)");
         }
         List<String> known = Settings.ALL.stream().map(Setting::name).toList();
-        Map<String, String> raw = new TreeMap<>();
-        properties.stringPropertyNames().forEach(name -> raw.put(name, properties.getProperty(name)));
-        Map<String, String> texts = DeprecatedNames.replace(raw, name -> name, deprecations);
+        Map<String, String> texts = new TreeMap<>();
+        properties.stringPropertyNames().forEach(name -> texts.put(name, properties.getProperty(name)));
         for (String name : texts.keySet()) {
             if (!known.contains(name)) {
                 String hint = NameSuggester.closest(name, known)

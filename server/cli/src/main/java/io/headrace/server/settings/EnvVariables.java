@@ -67,7 +67,6 @@ public final class EnvVariables {
         return environment.entrySet().stream()
                 .filter(variable -> variable.getKey().startsWith(PREFIX)
                         && !known.contains(variable.getKey())
-                        && !DeprecatedNames.isDeprecatedVariable(variable.getKey())
                         && !isSetByKubernetes(variable.getKey(), variable.getValue()))
                 .map(variable -> warningFor(variable.getKey(), known))
                 .sorted()

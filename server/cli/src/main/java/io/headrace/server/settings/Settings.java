@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The effective settings. The order of precedence is command line, environment, configuration file, defaults. */
@@ -594,14 +593,8 @@ public final class Settings {
     private final Map<Setting<?>, Value> values;
     private final Map<String, String> environment;
     private final ServerTiming timing;
-    private final List<String> deprecations;
 
-    private Settings(
-            Map<Setting<?>, Value> values,
-            Map<String, String> environment,
-            List<String> deprecations,
-            ServerTiming timing) {
-        this.deprecations = deprecations;
+    private Settings(Map<Setting<?>, Value> values, Map<String, String> environment, ServerTiming timing) {
         this.values = values;
         this.environment = environment;
         this.timing = timing;
@@ -620,15 +613,12 @@ public final class Settings {
         String configVariable = environment.get(EnvVariables.CONFIG);
         Path source =
                 file == null && configVariable != null && !configVariable.isBlank() ? Path.of(configVariable) : file;
-        Map<String, String> deprecations = new TreeMap<>();
-        Map<String, String> options = DeprecatedNames.replace(commandLine, name -> name, deprecations);
-        Map<String, String> variables = DeprecatedNames.replace(environment, Setting::variableFor, deprecations);
-        Map<String, String> fromFile = source == null ? Map.of() : ConfigFileReader.read(source, deprecations);
+        Map<String, String> fromFile = source == null ? Map.of() : ConfigFileReader.read(source);
         Map<Setting<?>, Value> values = new HashMap<>();
         for (Setting<?> setting : ALL) {
-            values.put(setting, resolve(setting, options, variables, fromFile, source));
+            values.put(setting, resolve(setting, commandLine, environment, fromFile, source));
         }
-        return new Settings(values, environment, List.copyOf(deprecations.values()), ServerTiming.DEFAULT);
+        return new Settings(values, environment, ServerTiming.DEFAULT);
     }
 
     private static Value resolve(
@@ -663,7 +653,7 @@ public final class Settings {
 
     /** Returns a copy with another clock or other internal intervals. */
     public Settings withTiming(ServerTiming newTiming) {
-        return new Settings(values, environment, deprecations, newTiming);
+        return new Settings(values, environment, newTiming);
     }
 
     public ServerTiming timing() {
@@ -687,11 +677,6 @@ public final class Settings {
      */
     public List<String> warnings() {
         return EnvVariables.warnings(environment);
-    }
-
-    /** Returns one warning for each setting that was given under a deprecated name. */
-    public List<String> deprecations() {
-        return deprecations;
     }
 
     /** Returns true if the setting was not set explicitly. */

@@ -26,10 +26,7 @@ public enum SocketOp {
     ABORT(8, "abort", "transaction"),
     RESUME(9, "resume", "stream transaction lease"),
     STATUS(10, "status", "stream transaction"),
-    JOIN(
-            11,
-            "join",
-            "group reader streams from takeover permits sessionTimeout maxAttempts onFailure deadLetterStream"),
+    JOIN(11, "join", "group reader streams from permits sessionTimeout maxAttempts onFailure deadLetterStream"),
     ACKNOWLEDGE(12, "acknowledge", "position"),
     ACK(13, "ack", "delivery"),
     NACK(14, "nack", "delivery error"),

@@ -259,7 +259,7 @@ final class SocketGroupTest extends GatewayTest {
                 TestWebSocketPeer newer = new TestWebSocketPeer()) {
             assertJoined(older.send(join("r", 1)));
             JsonObject first = older.nextJson();
-            assertJoined(newer.send(join("r", 1).put("takeover", true)));
+            assertJoined(newer.send(join("r", 1)));
             assertThat(number(newer.nextJson())).isZero();
             assertError(older, 409, "was replaced by another reader with the same name");
             assertError(newer.send(answer("ack", first)), 400, "does not belong to this membership");

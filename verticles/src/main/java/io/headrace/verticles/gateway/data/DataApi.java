@@ -42,7 +42,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * The HTTP data API: {@code POST} and {@code GET} (also as server-sent events) on a stream's {@code events}, and
@@ -118,14 +117,6 @@ public final class DataApi implements SocketEnvironment {
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);
         return api;
-    }
-
-    /**
-     * Sets the check for cluster nodes before version 0.3.0. They reject compact positions, so peers that could reconnect to
-     * one receive the previous format. The check must be thread-safe and must not block.
-     */
-    public void setOlderNodeCheck(BooleanSupplier check) {
-        reader.setOlderNodeCheck(check);
     }
 
     /**

@@ -56,7 +56,6 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private final int limit;
     private final EventFilter filter;
     private final boolean isCompact;
-    private final Function<StreamCursor, String> positionFormat;
     private final List<Row> events = new ArrayList<>();
     private @Nullable Timing timing;
     private boolean isResponding;
@@ -68,24 +67,18 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
 
     /** Creates an unfiltered page with a position for each event. */
     EventPage(RoutingContext request, int limit) {
-        this(request, limit, EventFilter.NONE, false, StreamCursor::toString);
+        this(request, limit, EventFilter.NONE, false);
     }
 
     /**
      * @param limit the maximum number of events
      * @param isCompact whether only the page has a position, instead of each event
      */
-    EventPage(
-            RoutingContext request,
-            int limit,
-            EventFilter filter,
-            boolean isCompact,
-            Function<StreamCursor, String> positionFormat) {
+    EventPage(RoutingContext request, int limit, EventFilter filter, boolean isCompact) {
         this.request = request;
         this.limit = limit;
         this.filter = filter;
         this.isCompact = isCompact;
-        this.positionFormat = positionFormat;
     }
 
     /** Must be called before {@link #start}. */
@@ -115,7 +108,7 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     }
 
     private String positionAfter(Event<byte[]> event) {
-        return positionFormat.apply(StreamCursor.after(event));
+        return StreamCursor.after(event).toString();
     }
 
     @Override

@@ -191,7 +191,7 @@ public final class EventRoutes {
         // The last events end at the tail, so by default the page must not end earlier.
         int limit =
                 (int) QueryParameters.positive(context, "limit", MAX_EVENTS, isLast ? MAX_EVENTS + 1 : DEFAULT_EVENTS);
-        EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context), reader::format);
+        EventPage page = new EventPage(context, limit, request.filter(), batchesPositions(context));
         boolean showsTimes = selects(context, EventJson.RECEIVED, "true", "false");
         if (isLast || showsTimes) {
             page.setTiming(new EventPage.Timing(

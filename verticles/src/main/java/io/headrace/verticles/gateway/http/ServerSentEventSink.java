@@ -145,7 +145,7 @@ final class ServerSentEventSink implements FeedSink {
         int before = batch.length();
         if (!batchesPositions || ++eventsWithoutId * SEGMENTS_PER_EVENT >= after.size()) {
             eventsWithoutId = 0;
-            batch.appendString("id: " + reader.format(after) + "\n");
+            batch.appendString("id: " + after + "\n");
         }
         return batch.appendBytes(event.encoded(encoding)).length() - before;
     }
@@ -153,7 +153,7 @@ final class ServerSentEventSink implements FeedSink {
     @Override
     public void addPosition(StreamCursor position) {
         if (isFiltered) {
-            batch.appendString(notice(EventJson.POSITION, reader.format(position)));
+            batch.appendString(notice(EventJson.POSITION, position.toString()));
         }
     }
 
@@ -199,7 +199,7 @@ final class ServerSentEventSink implements FeedSink {
     @Override
     public void onCaughtUp(StreamCursor position) {
         if (wantsCaughtUp) {
-            send(notice(ReadRequest.CAUGHT_UP, reader.format(position)));
+            send(notice(ReadRequest.CAUGHT_UP, position.toString()));
         }
     }
 

@@ -32,7 +32,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads streams for the pages and subscriptions of one event loop, to which it is confined. */
@@ -51,7 +50,6 @@ public final class GatewayReader implements FeedEnvironment {
     private final LargeEventFetcher largeEvents;
     private final SubscriptionHub hub;
     private int searches;
-    private volatile BooleanSupplier hasOlderNodes = () -> false;
 
     /** @param maxBytes see {@link SubscriptionHub} */
     public GatewayReader(HeadraceClient client, Context context, LargeEventFetcher largeEvents, long maxBytes) {
@@ -61,11 +59,6 @@ public final class GatewayReader implements FeedEnvironment {
         this.hub = new SubscriptionHub(this, maxBytes);
     }
 
-    /** See {@code DataApi.setOlderNodeCheck}. */
-    public void setOlderNodeCheck(BooleanSupplier check) {
-        hasOlderNodes = check;
-    }
-
     /** See {@link SubscriptionHub#close}. */
     public void close() {
         hub.close();
@@ -73,11 +66,6 @@ public final class GatewayReader implements FeedEnvironment {
 
     public LargeEventFetcher largeEvents() {
         return largeEvents;
-    }
-
-    /** Formats a position so that every node of the cluster accepts it. Thread-safe. */
-    public String format(StreamCursor cursor) {
-        return hasOlderNodes.getAsBoolean() ? ReadPositionFormat.format(cursor.toPosition()) : cursor.toString();
     }
 
     /** Creates a subscription for {@link #start}. */

@@ -91,8 +91,7 @@ final class SocketEventSink implements FeedSink {
     }
 
     private JsonObject positioned(String op, StreamCursor position) {
-        return SocketMessage.response(op, id)
-                .put(EventJson.POSITION, isBatched ? position.toString() : reader.format(position));
+        return SocketMessage.response(op, id).put(EventJson.POSITION, position.toString());
     }
 
     @Override

@@ -34,7 +34,7 @@ public final class SocketMessageTest {
             "{\"op\": \"abort\", \"id\": \"c\", \"transaction\": \"00000001-0000-0000-0000-000000000007\"}",
             "{\"op\": \"resume\", \"stream\": \"a/b\", \"transaction\": \"00000001-0000-0000-0000-000000000007\"}",
             "{\"op\": \"status\", \"stream\": \"a/b\", \"transaction\": \"00000001-0000-0000-0000-000000000007\"}",
-            "{\"op\": \"join\", \"id\": \"g\", \"group\": \"a/g\", \"reader\": \"r\", \"streams\": [\"a/b\"], \"takeover\": true, \"permits\": 3}",
+            "{\"op\": \"join\", \"id\": \"g\", \"group\": \"a/g\", \"reader\": \"r\", \"streams\": [\"a/b\"], \"permits\": 3}",
             "{\"op\": \"join\", \"group\": \"a/g\", \"sessionTimeout\": 30, \"maxAttempts\": 3, \"onFailure\": \"deadLetter\", \"deadLetterStream\": \"a/d\"}",
             "{\"op\": \"ack\", \"id\": \"g\", \"delivery\": \"a-1\"}",
             "{\"op\": \"nack\", \"id\": \"g\", \"delivery\": \"a-1\", \"error\": \"e\"}",

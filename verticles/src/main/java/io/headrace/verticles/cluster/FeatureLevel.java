@@ -1,0 +1,22 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.cluster;
+
+/**
+ * Numbers the sets of stored formats and messages that a node understands. Each node registers {@link #LATEST}, and the
+ * cluster uses the lowest level of its live nodes. A new format gets a new level, and may be written only while
+ * {@link ClusterView#featureLevel} {@linkplain #supports supports} that level.
+ *
+ * @param number the level, which exceeds that of {@link #LATEST} for a newer node
+ */
+public record FeatureLevel(int number) {
+    /** The formats of version 0.3.0, whose nodes register no level. */
+    public static final FeatureLevel BASELINE = new FeatureLevel(1);
+
+    /** The highest level that this version understands. */
+    public static final FeatureLevel LATEST = BASELINE;
+
+    /** Returns whether this level includes the formats of {@code required}. */
+    public boolean supports(FeatureLevel required) {
+        return number >= required.number;
+    }
+}
