@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.codecs.flow.LeakHooks;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
@@ -26,5 +27,14 @@ public final class Await {
         } catch (TimeoutException e) {
             throw new StartException(operation + " timed out after " + timeout.toSeconds() + " s", e);
         }
+    }
+
+    /**
+     * Waits for a component to stop.
+     *
+     * @throws StartException if the future fails or the timeout expires
+     */
+    public static void stopped(String operation, Future<?> future, Duration timeout) throws InterruptedException {
+        result(operation, future, LeakHooks.stopTimeout(timeout));
     }
 }

@@ -32,7 +32,7 @@ public final class StartedComponents {
                 // Acknowledged data is durable, so an unclean shutdown loses nothing.
                 LOG.warn("Failed to stop {} cleanly: {}", name, e.toString());
                 LOG.debug("Failed to stop {} cleanly", name, e);
-                LeakHooks.cleanupAbandoned(e);
+                LeakHooks.stopFailed(e);
             }
         }));
         return component;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.flow;
 
+import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /** Reports events to the leak check of the tests. Does nothing unless a listener is set. Thread-safe. */
@@ -9,7 +10,13 @@ public final class LeakHooks {
     public interface Listener {
         default void onBudgetCreated(LongSupplier usage) {}
 
-        default void onCleanupAbandoned(Exception cause) {}
+        default void onCompletionDropped(Exception cause) {}
+
+        default void onStopFailed(Exception cause) {}
+
+        default Duration stopTimeout(Duration standard) {
+            return standard;
+        }
     }
 
     private static volatile Listener listener = new Listener() {};
@@ -26,8 +33,18 @@ public final class LeakHooks {
         listener.onBudgetCreated(usage);
     }
 
-    /** Reports that a shutdown did not wait for some work, whose resources are then freed only when the process exits. */
-    public static void cleanupAbandoned(Exception cause) {
-        listener.onCleanupAbandoned(cause);
+    /** Reports that a completion found its event loop stopped. Its resources are freed only when the process exits. */
+    public static void completionDropped(Exception cause) {
+        listener.onCompletionDropped(cause);
+    }
+
+    /** Reports that a component failed to stop, or did not stop in time. */
+    public static void stopFailed(Exception cause) {
+        listener.onStopFailed(cause);
+    }
+
+    /** Returns how long to wait for a component to stop: {@code standard}, unless the leak check extends it. */
+    public static Duration stopTimeout(Duration standard) {
+        return listener.stopTimeout(standard);
     }
 }

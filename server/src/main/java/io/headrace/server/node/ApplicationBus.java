@@ -102,7 +102,7 @@ final class ApplicationBus {
                     "starting the bridge",
                     vertx.deployVerticle(new BridgeVerticle(gatewayClient.get())),
                     STARTUP_TIMEOUT);
-            started.add("bridge", id, i -> Await.result("stopping the bridge", vertx.undeploy(i), SHUTDOWN_TIMEOUT));
+            started.add("bridge", id, i -> Await.stopped("stopping the bridge", vertx.undeploy(i), SHUTDOWN_TIMEOUT));
             started.add("bridge addresses", directory, ApplicationBus::withdraw);
         }
         OwnershipPublisher ownership =

@@ -399,7 +399,7 @@ public final class ClusterNode {
                                 certificate.map(cert -> new ClusteredVertx.TlsConfig(cert.keyManager(), cert.caFile())),
                                 applications.map(ApplicationBus::directory)),
                         STARTUP_TIMEOUT),
-                j -> Await.result("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
+                j -> Await.stopped("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
         joined.vertx().exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
         return joined;
     }
@@ -415,7 +415,7 @@ public final class ClusterNode {
                                 HostOptions.CLUSTER,
                                 (name, cause) -> fenced.onFenced(name)),
                         STARTUP_TIMEOUT),
-                h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
+                h -> Await.stopped("shutdown", h.close(), SHUTDOWN_TIMEOUT));
     }
 
     /** Starts the buses for both partition kinds and returns the one for segments. */

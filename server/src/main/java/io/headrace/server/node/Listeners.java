@@ -116,7 +116,7 @@ public final class Listeners {
         return started.add(
                 "gateway event loops",
                 vertx,
-                loops -> Await.result("closing the gateway event loops", loops.close(), CLOSE_TIMEOUT));
+                loops -> Await.stopped("closing the gateway event loops", loops.close(), CLOSE_TIMEOUT));
     }
 
     private static GatewayResources gatewayResources(Settings settings) {
@@ -201,7 +201,9 @@ public final class Listeners {
                 security.tls());
         String id = Await.result("starting the internal controller", vertx.deployVerticle(control), OPEN_TIMEOUT);
         started.add(
-                "internal controller", id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
+                "internal controller",
+                id,
+                i -> Await.stopped("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
         return URI.create((security.tls().isEnabled() ? "tls://" : "tcp://") + new Endpoint(host, control.port()));
     }
 
@@ -316,7 +318,7 @@ public final class Listeners {
     private void deploy(Vertx vertx, Setting<Integer> setting, Supplier<Future<String>> deployment)
             throws InterruptedException {
         String id = listen(setting, deployment);
-        started.add(setting.name(), id, i -> Await.result("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
+        started.add(setting.name(), id, i -> Await.stopped("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
     }
 
     private <T> T listen(Setting<Integer> setting, Supplier<Future<T>> server) throws InterruptedException {

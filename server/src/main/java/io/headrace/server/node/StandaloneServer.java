@@ -113,7 +113,7 @@ public final class StandaloneServer {
         Vertx vertx = started.add(
                 "event loops",
                 createVertx(settings, ports),
-                v -> Await.result("shutdown", v.close(), SHUTDOWN_TIMEOUT));
+                v -> Await.stopped("shutdown", v.close(), SHUTDOWN_TIMEOUT));
         RocksCheckpointStore checkpoints = started.add(
                 "rows",
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
@@ -121,7 +121,7 @@ public final class StandaloneServer {
 
         Vertx gatewayVertx = Listeners.createGatewayVertx(settings, started, ports);
         PartitionHost host = started.add(
-                "partitions", startHost(settings, vertx), h -> Await.result("shutdown", h.close(), SHUTDOWN_TIMEOUT));
+                "partitions", startHost(settings, vertx), h -> Await.stopped("shutdown", h.close(), SHUTDOWN_TIMEOUT));
         PartitionRouter<SegmentCommand, SegmentReply> segments =
                 PartitionRouter.ofSegments(PartitionRouter.evenTable(counts.segmentsPartitions()));
         PartitionRouter<StreamCommand, StreamReply> streams =

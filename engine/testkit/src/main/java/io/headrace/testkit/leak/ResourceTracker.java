@@ -2,6 +2,7 @@
 package io.headrace.testkit.leak;
 
 import io.headrace.codecs.flow.LeakHooks;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,10 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Records the buffers and budgets that are created while one test class runs. Thread-safe. */
 final class ResourceTracker implements LeakHooks.Listener {
+    private static final int STOP_TIMEOUT_FACTOR = 15;
+
     private final boolean tracksBudgets;
     private final Set<TrackedResource> resources = ConcurrentHashMap.newKeySet();
     private volatile String test = "class setup";
-    private volatile @Nullable Exception abandonedCleanup;
+    private volatile @Nullable Exception droppedCompletion;
+    private volatile @Nullable Exception stopFailure;
 
     ResourceTracker(boolean tracksBudgets) {
         this.tracksBudgets = tracksBudgets;
@@ -27,14 +31,30 @@ final class ResourceTracker implements LeakHooks.Listener {
     }
 
     @Override
-    public void onCleanupAbandoned(Exception cause) {
-        abandonedCleanup = cause;
+    public void onCompletionDropped(Exception cause) {
+        droppedCompletion = cause;
     }
 
-    /** Returns why a server stopped without finishing its cleanup, or null if none did. */
+    @Override
+    public void onStopFailed(Exception cause) {
+        stopFailure = cause;
+    }
+
+    @Override
+    public Duration stopTimeout(Duration standard) {
+        return standard.multipliedBy(STOP_TIMEOUT_FACTOR);
+    }
+
+    /** Returns why a component failed to stop, or null if none did. */
     @Nullable
-    Exception abandonedCleanup() {
-        return abandonedCleanup;
+    Exception stopFailure() {
+        return stopFailure;
+    }
+
+    /** Returns the rejection of a completion by a stopped event loop, or null if there was none. */
+    @Nullable
+    Exception droppedCompletion() {
+        return droppedCompletion;
     }
 
     /** Attributes the resources that are created from now on to a test. */

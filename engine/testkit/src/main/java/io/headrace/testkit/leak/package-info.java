@@ -11,9 +11,10 @@
  * <p>The unit is the class, because a server that several tests share keeps data in its caches. A failure names the test
  * that created the resource. Classes must therefore not share servers or run concurrently in one JVM.
  *
- * <p>A server limits the duration of its shutdown and does not wait for storage calls in flight. If a component fails to stop
- * in time, or a completion finds its event loop stopped, resources remain by design. The check then only prints them, so
- * that a slow machine cannot fail it.
+ * <p>Resources that remain because a component failed to stop are leaks. The check extends the components' shutdown
+ * timeouts, so that a slow machine does not cause such a failure. However, even a successful shutdown does not wait for
+ * storage calls in flight. If all components stopped and a completion then finds its event loop stopped, resources remain by
+ * design, and the check only prints them.
  *
  * <p>A module enables the check through JUnit's extension autodetection. The service file is not part of this module,
  * which is also used with other Netty versions.

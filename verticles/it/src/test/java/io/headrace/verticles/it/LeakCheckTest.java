@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.engine.partition.NodeBudget;
+import io.headrace.server.StartedComponents;
 import io.headrace.testkit.leak.LeakCheckExtension;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -44,6 +45,18 @@ final class LeakCheckTest {
         share.setUsed(9);
         assertReported("budget with 9 bytes");
         share.close();
+    }
+
+    @Test
+    void reportsLeakOfComponentThatFailsToStop() {
+        StartedComponents started = new StartedComponents();
+        ByteBudget budget = started.add("cache", new ByteBudget(100), cache -> {
+            throw new IllegalStateException("planted failure");
+        });
+        budget.reserve(5);
+        started.stop();
+        assertReported("budget with 5 bytes");
+        budget.release(5);
     }
 
     private static void assertReported(String leak) {
