@@ -21,7 +21,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -166,14 +165,13 @@ final class StandaloneIT {
     }
 
     private static void assertTerminates(ServerProcess server) throws Exception {
-        long start = System.nanoTime();
+        // A server that exceeds its own shutdown timeout halts with a different code.
         server.terminate();
         int code = server.awaitExit();
         // A JVM that receives SIGTERM during its own initialization exits with a different code.
         if (!server.output().startsWith("Error occurred during initialization of VM")) {
             assertThat(code).as(server.toString()).isEqualTo(TERMINATED);
         }
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(20));
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.headrace.compatibility;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.ClientConfig;
@@ -28,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -140,15 +142,16 @@ final class SecuredServer implements AutoCloseable {
 
     /**
      * Sends a GET request and returns the status code. Uses the username as the password, or no credentials if
-     * {@code user} is null. Retries on status 503, which the server returns if it is too busy to verify the password.
+     * {@code user} is null. Retries only if the server times out while verifying the password.
      */
     int getStatus(String path, @Nullable String user) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        int status;
-        do {
-            status = sendGet(path, user).statusCode();
-        } while (status == 503 && System.nanoTime() < deadline);
-        return status;
+        AtomicInteger status = new AtomicInteger();
+        eventually("the password was not verified", () -> {
+            HttpResponse<String> response = sendGet(path, user);
+            status.set(response.statusCode());
+            return response.statusCode() != 503 || !response.body().contains("login timed out");
+        });
+        return status.get();
     }
 
     private HttpResponse<String> sendGet(String path, @Nullable String user) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -466,7 +467,7 @@ class RocksCheckpointStoreTest {
                     written = true;
                 } catch (LogException e) {
                     assertThat(e.kind()).isEqualTo(LogException.Kind.LOCAL);
-                    assertThat(System.nanoTime() - start).isLessThan(TimeUnit.SECONDS.toNanos(60));
+                    assertThat(System.nanoTime() - start).isLessThan(HANG_NANOS);
                 }
             }
             checkpoint(owner, 20);
