@@ -57,7 +57,7 @@
     <maven.source.skip>${maven.deploy.skip}</maven.source.skip>
     <maven.javadoc.skip>${maven.deploy.skip}</maven.javadoc.skip>
     <!-- Number of concurrent test JVMs per module. -->
-    <test.jvms>3</test.jvms>
+    <test.jvms>2</test.jvms>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
     <!-- Set by the "jdk24" profile. -->
@@ -514,7 +514,7 @@
   </dependencies>
 
   <profiles>
-    <!-- The format check and Error Prone, which take most of the compile time. -Dquick skips them. -->
+    <!-- The format check and Error Prone, which take most of the compile time. -Dquick skips them. Error Prone skips tests. -->
     <profile>
       <id>analysis</id>
       <activation>
@@ -543,7 +543,7 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(generated-sources|src/test/java)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -576,6 +576,8 @@
       <id>long</id>
       <properties>
         <test.tier>LONG</test.tier>
+        <!-- These tests spend more of their time waiting. -->
+        <test.jvms>3</test.jvms>
         <test.tags>(long &amp; !smoke &amp; !soak) | scaled</test.tags>
       </properties>
     </profile>

@@ -12,8 +12,8 @@
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
-    <!-- Simulations are CPU-bound, so enable all JIT tiers. -->
-    <test.compilers />
+    <!-- Simulations are single-threaded, so a concurrent collector only adds work. -->
+    <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.compilers>
   </properties>
 
   <dependencies>

@@ -140,8 +140,8 @@
     <profile>
       <id>long</id>
       <properties>
-        <!-- Repeats the core tests, so that one run produces the complete report. -->
-        <compat.tags>!soak</compat.tags>
+        <!-- The complete report also needs the core tests: -Dcompat.tags='!soak' -->
+        <compat.tags>!soak &amp; !cluster</compat.tags>
         <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
       </properties>
     </profile>
@@ -159,7 +159,7 @@
     <profile>
       <id>soak</id>
       <properties>
-        <compat.tags>soak</compat.tags>
+        <compat.tags>soak | scaled</compat.tags>
       </properties>
     </profile>
   </profiles>

@@ -80,6 +80,8 @@
               <settingsFile>src/test/invoker-settings.xml</settingsFile>
               <mergeUserSettings>true</mergeUserSettings>
               <streamLogsOnFailures>true</streamLogsOnFailures>
+              <!-- Overrides maven.test.failure.ignore, because .ci/run detects only failed JUnit tests in the log. -->
+              <ignoreFailures>false</ignoreFailures>
               <failIfNoProjects>true</failIfNoProjects>
               <goals>
                 <goal>test</goal>

@@ -54,8 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class KilledConsumerIT {
 
-    private static final int KILLS =
-            Integer.getInteger("headrace.kills", TestTier.current() == TestTier.SOAK ? 100 : 4);
+    private static final int KILLS = Integer.getInteger("headrace.kills", TestTier.size(4, 100));
     private static final int KEYS = 50;
     private static final Map<String, String> SERVER_ENVIRONMENT = Map.of(
             ServerProcess.JAVA_OPTIONS_VARIABLE, "-Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");

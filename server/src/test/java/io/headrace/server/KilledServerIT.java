@@ -38,8 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("scaled")
 final class KilledServerIT {
-    private static final int KILLS =
-            Integer.getInteger("headrace.kills", TestTier.current() == TestTier.SOAK ? 200 : 4);
+    private static final int KILLS = Integer.getInteger("headrace.kills", TestTier.size(4, 200));
     private static final int WRITERS = 4;
     private static final int MORE_EVENTS = 100;
     private static final int KEPT_EVENTS = 500;

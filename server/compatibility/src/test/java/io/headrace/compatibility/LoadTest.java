@@ -7,6 +7,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.tier.TestTier;
 import io.pravega.client.stream.EventRead;
 import io.pravega.client.stream.EventStreamReader;
 import io.pravega.client.stream.EventStreamWriter;
@@ -30,10 +31,11 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("Load: high volume, large events and crashes")
 class LoadTest {
+    @Tag("scaled")
     @Case({"ORD-01", "WR-12", "HVY-01"})
-    void preservesKeyOrderForOneMillionEvents(Client client) throws Exception {
+    void preservesKeyOrderAtHighVolume(Client client) throws Exception {
         int keys = 1_000;
-        int events = 1_000_000;
+        int events = TestTier.size(100_000, 1_000_000);
         client.createStream("a", 8);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -100,10 +102,11 @@ class LoadTest {
     }
 
     @Tag(Server.CLUSTER)
+    @Tag("scaled")
     @Case({"WR-02", "RGP-11", "HVY-03"})
     void deliversEachEventOnceWithConcurrentClients(Client client) throws Exception {
         int keys = 40;
-        int events = 100_000;
+        int events = TestTier.size(20_000, 100_000);
         client.createStream("a", 4);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -139,6 +142,7 @@ class LoadTest {
         assertThat(order.count()).isEqualTo(events);
     }
 
+    @Tag("scaled")
     @Case(
             value = {"WR-07", "HVY-04"},
             durable = true)
@@ -155,11 +159,11 @@ class LoadTest {
                 writer.flush();
             });
             for (int kill = 0; kill < 5; kill++) {
-                writer.awaitAcknowledged(writer.acknowledged() + 20_000, writing);
+                writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(4_000, 20_000), writing);
                 server.kill();
                 server.restart();
             }
-            writer.awaitAcknowledged(writer.acknowledged() + 20_000, writing);
+            writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(4_000, 20_000), writing);
             stop.set(true);
             writing.get(HANG_SECONDS, TimeUnit.SECONDS);
             client.createGroup("g", "a");

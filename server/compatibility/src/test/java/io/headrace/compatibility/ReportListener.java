@@ -21,9 +21,9 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Writes the conformance report at the end of a test run: to {@code target/REPORT.md} after a full run of the long
- * tier, otherwise to {@code target/REPORT-partial.md}. Standalone and cluster runs each replace their own section. A case
- * passes only if all its tests pass.
+ * Writes the conformance report at the end of a test run: to {@code target/REPORT.md} after the long tier with
+ * {@code -Dcompat.tags=!soak}, otherwise to {@code target/REPORT-partial.md}. Standalone and cluster runs each replace
+ * their own section. A case passes only if all its tests pass.
  */
 public final class ReportListener implements TestExecutionListener {
     /** Case outcomes, from best to worst. */
@@ -75,7 +75,10 @@ public final class ReportListener implements TestExecutionListener {
         }
         Path report = Path.of(target);
         try {
-            if (System.getProperty("test") != null || !Server.isHeadrace() || TestTier.current() != TestTier.LONG) {
+            if (System.getProperty("test") != null
+                    || !Server.isHeadrace()
+                    || TestTier.current() != TestTier.LONG
+                    || !"!soak".equals(System.getProperty("compat.tags"))) {
                 Path partial = Path.of("target", "REPORT-partial.md");
                 Files.createDirectories(partial.toAbsolutePath().getParent());
                 Files.writeString(partial, render());

@@ -2,8 +2,8 @@
 package io.headrace.verticles.gateway;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ final class JavaScriptBuildTest {
 
     private void install(Path sources) throws Exception {
         if (!Files.exists(sources.resolve("node_modules/esbuild"))) {
-            assumeTrue(
+            requireProgram(
                     tryRun(sources, "npm", "ci", "--no-audit", "--no-fund"),
                     "Node.js or the npm packages are not available");
         }

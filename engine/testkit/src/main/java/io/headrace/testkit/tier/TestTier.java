@@ -14,4 +14,9 @@ public enum TestTier {
     public static TestTier current() {
         return valueOf(System.getProperty("headrace.tier", "DEFAULT"));
     }
+
+    /** Returns the size of a workload: {@code full} in the soak tier, and {@code reduced} in the others. */
+    public static int size(int reduced, int full) {
+        return current() == SOAK ? full : reduced;
+    }
 }

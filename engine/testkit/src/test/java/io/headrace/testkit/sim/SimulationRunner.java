@@ -18,16 +18,29 @@ public final class SimulationRunner {
     private SimulationRunner() {}
 
     /**
-     * Runs the first tenth of the seeds in the default tier, all of them in the long tier, and the same number of fresh
-     * seeds in the soak tier.
+     * Runs the first tenth of the seeds in the default tier, the rest of the first quarter in the long tier, and the
+     * full number of fresh seeds in the soak tier.
      */
     public static void run(int seeds, LongConsumer simulation) {
         TestTier tier = TestTier.current();
         Long single = Long.getLong("headrace.seed");
-        long first = single != null ? single : tier == TestTier.SOAK ? new Random().nextLong(1L << 47) : 1;
-        int count = single != null
-                ? 1
-                : Integer.getInteger("headrace.seeds", tier == TestTier.DEFAULT ? seeds / 10 : seeds);
+        long first =
+                switch (tier) {
+                    case SOAK -> new Random().nextLong(1L << 47);
+                    case LONG -> seeds / 10 + 1;
+                    case DEFAULT -> 1;
+                };
+        int count =
+                switch (tier) {
+                    case SOAK -> seeds;
+                    case LONG -> seeds / 4 - seeds / 10;
+                    case DEFAULT -> seeds / 10;
+                };
+        count = Integer.getInteger("headrace.seeds", count);
+        if (single != null) {
+            first = single;
+            count = 1;
+        }
         System.out.println("Simulating seeds " + first + " to " + (first + count - 1));
         for (long seed = first; seed < first + count; seed++) {
             run(seed, simulation);

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.json.JsonArray;
 import java.io.InputStream;
@@ -31,7 +31,7 @@ final class ConsoleDriver implements AutoCloseable {
     /** Opens the console, or skips the test if no browser is installed. */
     static ConsoleDriver open(Path temporary, URI server) throws Exception {
         Optional<Path> browser = ExternalProgram.findBrowser();
-        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
         ConsoleDriver view = new ConsoleDriver(BrowserPage.open(browser.get(), temporary, server.resolve("/")));
         view.page.emulateScreen(false, WIDTH, HEIGHT);
         view.await("document.querySelector('main') !== null");

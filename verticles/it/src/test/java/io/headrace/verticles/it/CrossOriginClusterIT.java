@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.oidc.OpenIdProvider;
@@ -55,7 +55,7 @@ final class CrossOriginClusterIT {
     @BeforeEach
     void start() throws Exception {
         Optional<Path> browser = ExternalProgram.findBrowser();
-        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
         provider = closeLater(new OpenIdProvider("key"));
         PageServer site = closeLater(new PageServer());
         site.issueTokens(() -> provider.sign(OpenIdProvider.claims("ann", "operator", TOKEN_LIFETIME)));

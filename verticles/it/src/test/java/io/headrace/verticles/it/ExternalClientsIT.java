@@ -2,10 +2,10 @@
 package io.headrace.verticles.it;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.runner.Prerequisites.missingProgram;
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
@@ -94,7 +94,7 @@ final class ExternalClientsIT {
     @Test
     void servesBrowserOnlyFromAllowedOrigin() throws Exception {
         Optional<Path> browser = ExternalProgram.findBrowser();
-        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
         try (PageServer foreign = new PageServer()) {
             foreign.configure(config(), () -> {});
             pages.configure(config().put("foreign", foreign.origin()), forwarder::dropConnections);
@@ -116,7 +116,7 @@ final class ExternalClientsIT {
     @Test
     void stopsEventSourceAtEndOfStream() throws Exception {
         Optional<Path> browser = ExternalProgram.findBrowser();
-        assumeTrue(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
         client.administration().sealStream(stream("other")).blockingAwait();
         try (BrowserPage page =
                 BrowserPage.open(browser.get(), temporary, server.http().resolve("/"))) {
@@ -182,15 +182,15 @@ final class ExternalClientsIT {
                 }
             }
         }
-        return abort("Python with the websockets package is not installed");
+        return missingProgram("Python with the websockets package is not installed");
     }
 
     private List<String> nodeCommand() throws Exception {
         Optional<Path> node = ExternalProgram.find("node", "nodejs");
-        assumeTrue(node.isPresent(), "node is not on the PATH");
+        requireProgram(node.isPresent(), "node is not on the PATH");
         List<String> command = new ArrayList<>(List.of(node.get().toString()));
         int version = version(node.get());
-        assumeTrue(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
+        requireProgram(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
         if (version < 2200) {
             command.add("--experimental-websocket");
         }

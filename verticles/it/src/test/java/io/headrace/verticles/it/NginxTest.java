@@ -2,9 +2,9 @@
 package io.headrace.verticles.it;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.testkit.net.TestPorts;
 import io.vertx.core.json.JsonObject;
@@ -71,7 +71,7 @@ final class NginxTest extends GatewayTest {
                 .flatMap(Optional::stream)
                 .filter(Files::isExecutable)
                 .findFirst();
-        assumeTrue(program.isPresent(), "nginx is not installed: apt-get install nginx-light");
+        requireProgram(program.isPresent(), "nginx is not installed: apt-get install nginx-light");
         while (true) {
             String address = "127.0.0.1:" + TestPorts.next();
             Path settings = Files.writeString(
