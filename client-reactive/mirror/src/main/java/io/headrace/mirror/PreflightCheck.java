@@ -32,7 +32,6 @@ final class PreflightCheck {
                         .mapEmpty()))
                 .compose(done -> warnAboutSchemaRegistry(selection))
                 .onSuccess(done -> {
-                    source.omissions().forEach(listener::onWarning);
                     if (!scopesWithCopies.containsAll(selection.scopes())) {
                         warnAboutOmittedState();
                     }

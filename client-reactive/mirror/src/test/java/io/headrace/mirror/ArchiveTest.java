@@ -5,17 +5,13 @@ import static io.headrace.mirror.SimulatedStream.resultOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.TableName;
-import io.headrace.codecs.control.KeyValueTableConfig;
 import io.headrace.codecs.control.archive.ArchivePoint;
-import io.headrace.codecs.control.archive.ArchivedEntries;
-import io.headrace.codecs.control.archive.ArchivedPage;
-import io.headrace.codecs.control.archive.ArchivedTable;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.archive.ArchiveSource;
 import io.headrace.mirror.archive.ArchiveTarget;
@@ -33,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /** Tests archive contents after concurrent backups, interrupted backups and backups written by an older version. */
@@ -148,62 +145,29 @@ final class ArchiveTest {
                 .hasSize(4);
     }
 
-    /** Version 0.1.0 used the source's segment ID, which is 1 for a recreated table. */
     @Test
-    void ignoresStaleTableSegmentsInLegacyArchive() {
-        ArchivedTable.Builder table = ArchivedTable.newBuilder()
-                .setConfiguration(KeyValueTableConfig.newBuilder()
-                        .setScope("shop")
-                        .setKvtName("prices")
-                        .setPartitionCount(1)
-                        .setPrimaryKeyLength(1));
-        for (int segment = 0; segment < 2; segment++) {
-            byte[] entry = {6, 0x0a, 1, 'k', 0x12, 1, (byte) ('0' + segment)};
-            storage.chunks.put("data/run/" + segment, entry);
-            table.putSegments(
-                    segment,
-                    ArchivedEntries.newBuilder()
-                            .addPages(ArchivedPage.newBuilder()
-                                    .setFile("data/run/" + segment)
-                                    .setLength(entry.length))
-                            .build());
-        }
-        storage.chunks.put(
-                FIRST_POINT,
-                ArchivePoint.newBuilder()
-                        .setFormat(1)
-                        .setMirror(new UUID(0, 1).toString())
-                        .addTables(table)
-                        .build()
-                        .toByteArray());
-
-        MirrorSource archive = resultOf(ArchiveSource.open(storage, Runnable::run));
-
-        String segment = "shop/prices_kvtable/0.#epoch.0";
-        assertThat(resultOf(archive.segments(new TableName("shop", "prices")))).containsExactly(segment);
-        assertThat(resultOf(archive.entries(segment, resultOf(archive.tableState(segment)))
-                        .next()))
-                .extracting(entry -> entry.value().toString(UTF_8))
-                .containsExactly("1");
-    }
-
-    @Test
-    void continuesArchiveWithoutChecksums() throws IOException {
+    void rejectsArchiveOfOlderVersion() throws IOException {
         resultOf(startBackup("one ").complete());
         ArchivePoint.Builder point = ArchivePoint.parseFrom(storage.chunks.get(FIRST_POINT)).toBuilder()
                 .setFormat(1)
                 .clearChecksum();
         point.getStreamsBuilder(0).getSegmentsBuilder(0).getPiecesBuilder(0).clearChecksums();
         storage.chunks.put(FIRST_POINT, point.build().toByteArray());
-        assertThat(restore()).isEqualTo("one ");
-        assertThat(resultOf(ArchiveSource.open(storage, Runnable::run)).omissions())
-                .singleElement()
-                .asString()
-                .contains("lacks table segments");
+        assertThat(ArchiveSource.open(storage, Runnable::run).cause()).hasMessageContaining("before 0.3.0");
 
-        resultOf(startBackup("two").complete());
-
-        assertThat(restore()).isEqualTo("one two");
+        // Version 0.3.0 continued such an archive in the current format.
+        byte[] body = point.setFormat(3).build().toByteArray();
+        CRC32C checksum = new CRC32C();
+        checksum.update(body);
+        storage.chunks.put(
+                FIRST_POINT,
+                ByteString.copyFrom(body)
+                        .concat(ArchivePoint.newBuilder()
+                                .setChecksum((int) checksum.getValue())
+                                .build()
+                                .toByteString())
+                        .toByteArray());
+        assertThat(ArchiveSource.open(storage, Runnable::run).cause()).hasMessageContaining("before 0.3.0");
     }
 
     @Test

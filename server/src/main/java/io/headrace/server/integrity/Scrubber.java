@@ -177,7 +177,7 @@ public final class Scrubber implements AutoCloseable {
     private SegmentReply.Verified verify(String partition, long segmentId, long offset)
             throws InterruptedException, ExecutionException {
         SegmentReply.Verified step = await(chunks.verify(partition, segmentId, offset));
-        throttle(step.intactBytes() + step.uncheckedBytes());
+        throttle(step.intactBytes());
         return step;
     }
 

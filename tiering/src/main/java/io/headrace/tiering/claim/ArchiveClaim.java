@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  *
  * <p>A backup may always write chunks under its own unique prefix. Only the claim holder may delete, and only earlier
  * points, its own chunks, and chunks that existed when it started. Any other chunk may belong to a backup that started
- * from the holder's point. Version 0.2.0 follows the same rules, so both versions can share an archive.
+ * from the holder's point.
  *
  * <p>Confined to the callback executor's thread. Never blocks.
  */
@@ -82,7 +82,7 @@ public final class ArchiveClaim {
                         found::failed));
     }
 
-    /** Finds out whether a restore point was ever committed. Version 0.2.0 and earlier did not record this. */
+    /** Finds out whether a restore point was ever committed. */
     public static void wasCompleted(ChunkStorage storage, CallbackExecutor executor, Callback<Boolean> found) {
         list(
                 storage,

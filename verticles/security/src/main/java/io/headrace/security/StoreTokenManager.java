@@ -26,8 +26,7 @@ final class StoreTokenManager {
     private static final String LOGIN_VERSION_CLAIM = "login";
 
     /**
-     * Limits the token's mark streams to reading. Their own claims say {@code READ_UPDATE}, because segment stores up to
-     * 0.2.0 require that level from readers, and receive these tokens during a rolling upgrade.
+     * Limits the token's mark streams to reading. Nodes of version 0.3.0 issue such tokens during a rolling upgrade.
      */
     private static final String READ_ONLY_MARKS_CLAIM = "readOnlyMarks";
 
@@ -86,11 +85,7 @@ final class StoreTokenManager {
             if (currentLevel(principal, segmentPrefix(resource.name()), level)
                     .get()
                     .allows(level)) {
-                if (level == Level.READ && isMarkStream(segmentPrefix(resource.name()))) {
-                    claims.claim(resource.name(), Level.READ_UPDATE.name()).claim(READ_ONLY_MARKS_CLAIM, true);
-                } else {
-                    claims.claim(resource.name(), level.name());
-                }
+                claims.claim(resource.name(), level.name());
             }
         });
         return sign(claims.build());

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param clockMillis the node's clock when it wrote the report, in epoch milliseconds
  * @param unreachable the connection error for each node whose event bus is unreachable, by node ID
- * @param problems the node's current faults; always empty in reports written by version 0.1.0
+ * @param problems the node's current faults
  */
 public record NodeReport(long clockMillis, Map<String, String> unreachable, List<ReportedProblem> problems) {
     private static final int FORMAT = 1;

@@ -10,7 +10,7 @@ import java.util.zip.CRC32C;
 /**
  * A file with segment bytes or table entries.
  *
- * @param checksums the CRC-32C of each block; empty if version 0.2 or earlier wrote the file
+ * @param checksums the CRC-32C of each block
  */
 record ArchiveDataFile(String name, long length, List<Integer> checksums) {
     /** The unit of verification. Part of the archive format. */
@@ -31,9 +31,6 @@ record ArchiveDataFile(String name, long length, List<Integer> checksums) {
 
     /** Returns whether whole blocks, read from {@code offset}, match their checksums. */
     boolean isIntact(long offset, ByteBuf blocks) {
-        if (checksums.isEmpty()) {
-            return true;
-        }
         List<Integer> actual = checksumsOf(blocks);
         int first = (int) (offset / BLOCK_BYTES);
         return actual.equals(checksums.subList(first, first + actual.size()));

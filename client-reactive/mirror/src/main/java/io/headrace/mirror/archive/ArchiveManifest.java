@@ -37,9 +37,6 @@ final class ArchiveManifest {
     /** The IDs that the scopes have on the source, where known. */
     final Map<String, UUID> scopeIds = new TreeMap<>();
 
-    /** Whether the restore point has a format that cannot hold table segments outside key-value tables. */
-    boolean predatesTableSegments;
-
     ArchiveManifest(UUID mirror) {
         this.mirror = mirror;
     }

@@ -81,14 +81,6 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
-    public List<String> omissions() {
-        return contents.predatesTableSegments
-                ? List.of("the archive was written by version 0.2 or earlier, so it lacks table segments that"
-                        + " belong to no key-value table, such as those of the schema registry")
-                : List.of();
-    }
-
-    @Override
     public Future<List<String>> streams(String scope) {
         return contents.scopes.contains(scope)
                 ? Future.succeededFuture(contents.streams.keySet().stream()

@@ -29,19 +29,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /** Serializes and deserializes restore points; see {@code archive.proto}. */
 final class RestorePointFormat {
     private static final int FORMAT_VERSION = 3;
-
-    /** The first version with checksums. */
-    private static final int CHECKSUM_VERSION = 3;
-
-    /** The first version with table segments outside key-value tables. */
-    private static final int TABLE_SEGMENTS_VERSION = 3;
 
     /** The size of the trailing checksum field, including its tag. */
     private static final int CHECKSUM_BYTES = 5;
@@ -155,16 +148,16 @@ final class RestorePointFormat {
             throw new RejectedException("unsupported archive format " + point.getFormat() + " (expected at most "
                     + FORMAT_VERSION + "); upgrade Headrace");
         }
-        boolean isIntact = point.hasChecksum()
-                ? point.getChecksum() == checksum(ByteBuffer.wrap(bytes, 0, bytes.length - CHECKSUM_BYTES))
-                : point.getFormat() > 0 && point.getFormat() < CHECKSUM_VERSION;
-        if (!isIntact) {
+        if (!point.hasChecksum() && point.getFormat() > 0 && point.getFormat() < FORMAT_VERSION) {
+            throw olderFormat();
+        }
+        if (!point.hasChecksum()
+                || point.getChecksum() != checksum(ByteBuffer.wrap(bytes, 0, bytes.length - CHECKSUM_BYTES))) {
             throw corrupt(file, "is truncated or does not match its checksum");
         }
         ArchiveManifest contents = new ArchiveManifest(UUID.fromString(point.getMirror()));
         contents.scopes.addAll(point.getScopesList());
         point.getScopeIdsMap().forEach((scope, id) -> contents.scopeIds.put(scope, UUID.fromString(id)));
-        contents.predatesTableSegments = point.getFormat() < TABLE_SEGMENTS_VERSION;
         for (ArchivedStream stream : point.getStreamsList()) {
             StreamInfo info = stream.getBegin().getConfiguration().getStreamInfo();
             contents.streams.put(new StreamName(info.getScope(), info.getStream()), fromProto(stream));
@@ -180,6 +173,20 @@ final class RestorePointFormat {
                         name, new TableSegmentManifest(entries.getKeyLength(), pages(entries))));
         contents.incomplete.addAll(point.getIncompleteList());
         return contents;
+    }
+
+    /** A file has no checksums if version 0.3.0 continued an older archive. */
+    private static ArchiveDataFile dataFile(String name, long length, List<Integer> checksums) {
+        if (length > 0 && checksums.isEmpty()) {
+            throw olderFormat();
+        }
+        return new ArchiveDataFile(name, length, checksums);
+    }
+
+    private static RejectedException olderFormat() {
+        return new RejectedException(
+                "the archive was first written by a version before 0.3.0, which is no longer supported; no data was"
+                        + " modified. Restore it with headrace mirror of version 0.3.0, and back up to a new location");
     }
 
     private static ProtocolException corrupt(String file, String problem) {
@@ -216,7 +223,7 @@ final class RestorePointFormat {
                 segment.getPiecesList().stream()
                         .map(piece -> new PieceFile(
                                 piece.getFrom(),
-                                new ArchiveDataFile(piece.getFile(), piece.getLength(), piece.getChecksumsList())))
+                                dataFile(piece.getFile(), piece.getLength(), piece.getChecksumsList())))
                         .toList());
     }
 
@@ -230,17 +237,14 @@ final class RestorePointFormat {
                 settings.getRolloverSizeBytes());
         contents.putTable(name, configuration);
         List<String> segments = ArchiveManifest.segmentsOf(name, configuration);
-        // Version 0.1.0 stored the segments of a recreated table after those of the deleted table.
-        List<ArchivedEntries> all = List.copyOf(new TreeMap<>(table.getSegmentsMap()).values());
-        List<ArchivedEntries> last = all.subList(Math.max(0, all.size() - settings.getPartitionCount()), all.size());
-        for (int id = 0; id < last.size(); id++) {
-            contents.setPages(segments.get(id), pages(last.get(id)));
+        for (int id = 0; id < segments.size(); id++) {
+            contents.setPages(segments.get(id), pages(table.getSegmentsOrThrow(id)));
         }
     }
 
     private static List<ArchiveDataFile> pages(ArchivedEntries entries) {
         return entries.getPagesList().stream()
-                .map(page -> new ArchiveDataFile(page.getFile(), page.getLength(), page.getChecksumsList()))
+                .map(page -> dataFile(page.getFile(), page.getLength(), page.getChecksumsList()))
                 .toList();
     }
 }

@@ -105,9 +105,4 @@ public interface MirrorSource {
     default Set<String> incomplete(String scope) {
         return Set.of();
     }
-
-    /** Describes the kinds of data that this source cannot contain, if it is an archive. */
-    default List<String> omissions() {
-        return List.of();
-    }
 }

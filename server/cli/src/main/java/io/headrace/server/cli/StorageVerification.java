@@ -30,7 +30,6 @@ final class StorageVerification {
 
     private long totalBytes;
     private long intactBytes;
-    private long uncheckedBytes;
     private long damagedBytes;
     private long checkpointFiles;
     private long lostFiles;
@@ -73,7 +72,7 @@ final class StorageVerification {
     }
 
     private JsonObject call(String partition, String subject, @Nullable JsonObject body) throws InterruptedException {
-        progress.showBytes(intactBytes + uncheckedBytes + damagedBytes, totalBytes, partition + ": " + subject);
+        progress.showBytes(intactBytes + damagedBytes, totalBytes, partition + ": " + subject);
         return http.call(DamageCommands.ROUTES + "/" + partition + "/" + subject, body);
     }
 
@@ -91,7 +90,6 @@ final class StorageVerification {
                             .put("segmentId", step.getLong("segmentId", 0L))
                             .put("offset", step.getLong("offset", 0L)));
             intactBytes += step.getLong("intactBytes");
-            uncheckedBytes += step.getLong("uncheckedBytes");
             damagedBytes += step.getLong("damagedBytes");
         } while (step.getLong("segmentId") != 0);
         ranges.addAll(DamageCommands.fetchRanges(http, partition));
@@ -115,7 +113,6 @@ final class StorageVerification {
     void print(OutputPrinter printer) {
         printer.show(new OutputRow()
                 .withBytes("intactBytes", intactBytes)
-                .withBytes("bytesWithoutChecksums", uncheckedBytes)
                 .withBytes("damagedBytes", damagedBytes)
                 .with("checkpointFiles", checkpointFiles)
                 .withJsonOnly("uncheckedPartitions", List.copyOf(failures.keySet()))
