@@ -30,7 +30,8 @@ public record ConnectionLimits(int perListener, int http) {
 
     static ConnectionLimits of(Settings settings, long openFiles) {
         long available = openFiles - STORAGE_FILES;
-        int perListener = fit(settings, Settings.CONNECTIONS, available / 3);
+        // Keeps the proportions of the defaults.
+        int perListener = fit(settings, Settings.CONNECTIONS, available / 5);
         return new ConnectionLimits(
                 perListener, fit(settings, Settings.HTTP_CONNECTIONS, available - 2L * perListener));
     }

@@ -12,8 +12,8 @@ final class ConnectionLimitsTest {
     void lowersDefaultsToFitOpenFileLimit() {
         Settings defaults = Settings.resolve(Map.of(), Map.of(), null);
         assertThat(ConnectionLimits.of(defaults, Long.MAX_VALUE)).isEqualTo(new ConnectionLimits(4_096, 12_000));
-        assertThat(ConnectionLimits.of(defaults, 20_000)).isEqualTo(new ConnectionLimits(4_096, 9_760));
-        assertThat(ConnectionLimits.of(defaults, 10_240)).isEqualTo(new ConnectionLimits(2_730, 2_732));
+        assertThat(ConnectionLimits.of(defaults, 20_000)).isEqualTo(new ConnectionLimits(3_590, 10_772));
+        assertThat(ConnectionLimits.of(defaults, 10_240)).isEqualTo(new ConnectionLimits(1_638, 4_916));
         assertThat(ConnectionLimits.of(defaults, 1_024)).isEqualTo(new ConnectionLimits(512, 512));
     }
 
