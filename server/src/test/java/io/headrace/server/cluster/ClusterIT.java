@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.tier.TestTier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,14 +41,16 @@ final class ClusterIT {
     Path temporary;
 
     @Test
+    @Tag("scaled")
     void survivesProcessAndNetworkFaults() throws Exception {
+        int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 10;
         ClusterSpec spec =
                 ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).with("session-timeout", "4s");
         try (TestCluster cluster = TestCluster.start(
                         temporary, TestClusterNetwork.proxied(), ClusterSetup.of(spec, SharedStorage.Type.FILES));
                 HeadraceClient writeClient = cluster.connect();
                 HeadraceClient readClient = cluster.connect();
-                ClusterTraffic traffic = new ClusterTraffic(writeClient, readClient, List.of(), 1)) {
+                ClusterTraffic traffic = new ClusterTraffic(writeClient, readClient, List.of(), slowdown)) {
             traffic.start();
             traffic.awaitProgress();
             FaultRunner run = new FaultRunner(cluster, traffic, LOG::info);
@@ -85,7 +88,6 @@ final class ClusterIT {
                 ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).withoutHazelcast();
         try (TestCluster cluster = start(plan, spec, SharedStorage.Type.HDFS_EC);
                 FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
-
             campaign.run(plan, new Random(1), Duration.ofHours(1));
         }
     }

@@ -34,7 +34,6 @@ record ClusterSetup(
 
     /** Returns all processes, including one spare bookie so that writes continue while a bookie is down. */
     List<TestMember> members() {
-
         return Stream.of(
                         TestMember.all(TestMember.Kind.ZOOKEEPER),
                         IntStream.rangeClosed(0, spec.ensembleSize()).mapToObj(TestMember::bookie),
