@@ -59,7 +59,8 @@
     <!-- Number of concurrent test JVMs per module. -->
     <test.jvms>2</test.jvms>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
-    <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
+    <!-- Without its intrinsics, a tenth of the password hash iterations takes about as long as in production. -->
+    <test.compilers>-XX:TieredStopAtLevel=1 -Dheadrace.test.hashIterations=60000</test.compilers>
     <!-- Set by the "jdk24" profile. -->
     <test.access />
     <!-- The test tier and its JUnit tag expression; see docs/CONTRIBUTING.md. -->

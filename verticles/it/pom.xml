@@ -43,6 +43,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- Several browsers at a time would starve the servers under test. -->
+          <forkCount>1</forkCount>
           <argLine>${test.compilers} ${test.access}</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${maven.multiModuleProjectDirectory}/server/target/headrace</headrace.distribution>

@@ -19,8 +19,8 @@ import javax.crypto.spec.PBEKeySpec;
  * @param result the hex-encoded derived key
  */
 record PasswordHash(int iterations, String salt, String result) {
-    /** The 2023 OWASP recommendation for this function. Takes a few hundred milliseconds. */
-    static final int ITERATIONS = 600_000;
+    /** The 2023 OWASP recommendation for this function. Takes a few hundred milliseconds. The property is for tests. */
+    static final int ITERATIONS = Integer.getInteger("headrace.test.hashIterations", 600_000);
 
     private static final int MAX_ITERATIONS = 10_000_000;
     private static final int SALT_BYTES = 32;

@@ -87,12 +87,9 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts {@code headrace} with the given JVM options and arguments. */
     public static ServerProcess start(String javaOptions, Path logs, String... arguments) {
-        List<String> all = List.of(arguments);
-        // Without the C2 compiler, hashing a password takes seconds.
-        String jitOptions = all.contains("--security") || all.contains("user") ? "" : JIT_OPTIONS;
-        ProcessBuilder command = command(all);
+        ProcessBuilder command = command(List.of(arguments));
         command.environment()
-                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + jitOptions + " -Djava.net.preferIPv4Stack=true");
+                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + JIT_OPTIONS + " -Djava.net.preferIPv4Stack=true");
         return start(command, logs, "server");
     }
 
