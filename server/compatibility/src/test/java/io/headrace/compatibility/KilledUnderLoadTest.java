@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.headrace.testkit.tier.TestTier;
 import io.pravega.client.stream.EventStreamReader;
 import io.pravega.client.stream.EventStreamWriter;
 import java.util.ArrayDeque;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Kills the server under full write load, after it has started reusing log files. */
@@ -20,11 +22,12 @@ import org.junit.jupiter.api.Test;
 class KilledUnderLoadTest {
     private static final int KEYS = 4;
     private static final int KILLS = 2;
-    private static final int EVENTS_BEFORE_KILL = 3_000;
+    private static final int EVENTS_BEFORE_KILL = TestTier.size(300, 3_000);
     private static final int EVENT_BYTES = 100_000;
     private static final int MAX_IN_FLIGHT = 100;
 
     @Test
+    @Tag("scaled")
     void storesEachEventExactlyOnce() throws Exception {
         assumeThat(Server.isHeadrace()).as("requires a durable server").isTrue();
         try (HeadraceProcess server = Server.startHeadrace("killed-under-load");
