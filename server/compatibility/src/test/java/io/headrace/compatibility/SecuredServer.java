@@ -2,7 +2,6 @@
 package io.headrace.compatibility;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
-import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.ClientConfig;
@@ -29,7 +28,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -142,16 +140,10 @@ final class SecuredServer implements AutoCloseable {
 
     /**
      * Sends a GET request and returns the status code. Uses the username as the password, or no credentials if
-     * {@code user} is null. Retries only if the server times out while verifying the password.
+     * {@code user} is null.
      */
     int getStatus(String path, @Nullable String user) {
-        AtomicInteger status = new AtomicInteger();
-        eventually("the password was not verified", () -> {
-            HttpResponse<String> response = sendGet(path, user);
-            status.set(response.statusCode());
-            return response.statusCode() != 503 || !response.body().contains("login timed out");
-        });
-        return status.get();
+        return sendGet(path, user).statusCode();
     }
 
     private HttpResponse<String> sendGet(String path, @Nullable String user) {
