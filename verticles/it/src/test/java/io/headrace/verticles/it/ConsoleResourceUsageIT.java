@@ -8,6 +8,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.server.TestServer;
+import io.headrace.testkit.tier.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ final class ConsoleResourceUsageIT {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleResourceUsageIT.class);
     private static final int LOADS = 10;
     private static final int MAX_REQUESTS = 12;
-    private static final int HOURS = Integer.getInteger("headrace.hours", 4);
+    private static final int HOURS = Integer.getInteger("headrace.hours", TestTier.size(1, 4));
     private static final int STEPS_PER_HOUR = 10;
 
     /** Warm-up period, after which the last-hour chart is full and hot code is compiled. */
@@ -74,6 +75,7 @@ final class ConsoleResourceUsageIT {
 
     /** Set {@code -Dheadrace.hours=22} to simulate a full day. */
     @Test
+    @Tag("scaled")
     void keepsMemoryUsageStable() throws Exception {
         page.awaitText("Healthy");
         page.reloadWith("day.js");
