@@ -8,7 +8,7 @@ import java.util.UUID;
  * is the mirror ID holds {@link #CLAIMED} or {@link #RELEASED}.
  */
 public final class MirrorTableClaim {
-    /** The mirror owns the segment. Version 0.2 set this value on the first segment of a key-value table only. */
+    /** The mirror owns the segment. */
     public static final long CLAIMED = 1;
 
     /** The mirror has released the segment and cannot claim it again. */

@@ -63,7 +63,7 @@ final class MirroredSegmentHandler {
         UUID mirror = command.mirror();
         if (segment.mirror == null
                 && segment.attribute(mirror) != MirrorTableClaim.RELEASED
-                && (command.adopt() || Objects.requireNonNull(segment.table).count() == 0)) {
+                && Objects.requireNonNull(segment.table).count() == 0) {
             new SegmentRecord.SetMirror(segment.id, mirror).logTo(turn);
             recordClaim(segment, mirror, MirrorTableClaim.CLAIMED, turn);
         }

@@ -55,10 +55,8 @@ public sealed interface SegmentCommand {
     /**
      * Reserves an empty table segment for a mirror until {@link Release}. Rejected if another mirror owns the segment,
      * or if this mirror has released it.
-     *
-     * @param adopt whether to accept a segment with entries
      */
-    record ClaimTable(String segment, UUID mirror, boolean adopt) implements SegmentCommand {}
+    record ClaimTable(String segment, UUID mirror) implements SegmentCommand {}
 
     /**
      * Executes a {@link Seal}, {@link UpdateAttribute} or {@link DeleteTable} for a mirror. Rejected unless the mirror

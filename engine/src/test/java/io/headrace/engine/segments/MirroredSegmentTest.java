@@ -167,18 +167,18 @@ class MirroredSegmentTest {
                 && result.reply() instanceof TableReply.Stored;
     }
 
-    private boolean claim(UUID mirror, boolean adopt) {
-        return rig.get(new SegmentCommand.ClaimTable(TABLE, mirror, adopt)) instanceof SegmentReply.Ok;
+    private boolean claim(UUID mirror) {
+        return rig.get(new SegmentCommand.ClaimTable(TABLE, mirror)) instanceof SegmentReply.Ok;
     }
 
     @Test
     void passesTableFromMirrorToClientsOnRelease() {
         rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0));
-        assertThat(claim(MIRROR, false)).isTrue();
+        assertThat(claim(MIRROR)).isTrue();
         rig.crash();
         rig.handOver();
 
-        assertThat(claim(OTHER, true)).isFalse();
+        assertThat(claim(OTHER)).isFalse();
         assertThat(put(TableCommand.ANY_LENGTH)).isFalse();
         assertThat(put(MirrorTableClaim.fencingToken(OTHER))).isFalse();
         assertThat(put(MirrorTableClaim.fencingToken(MIRROR))).isTrue();
@@ -188,16 +188,15 @@ class MirroredSegmentTest {
 
         assertThat(put(TableCommand.ANY_LENGTH)).isTrue();
         assertThat(put(MirrorTableClaim.fencingToken(MIRROR))).isFalse();
-        assertThat(claim(MIRROR, true)).isFalse();
+        assertThat(claim(MIRROR)).isFalse();
     }
 
     @Test
-    void claimsTableWithEntriesOnlyToAdoptIt() {
+    void rejectsClaimOfTableWithEntries() {
         rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0));
         assertThat(put(TableCommand.ANY_LENGTH)).isTrue();
 
-        assertThat(claim(MIRROR, false)).isFalse();
-        assertThat(claim(MIRROR, true)).isTrue();
+        assertThat(claim(MIRROR)).isFalse();
     }
 
     @Test

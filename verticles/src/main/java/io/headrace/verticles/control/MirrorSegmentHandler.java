@@ -48,9 +48,7 @@ final class MirrorSegmentHandler implements Procedure.Body<MirrorSegmentStep, Mi
         UUID mirror = MirrorProcedures.parseId(request.getMirror());
         MirrorSegmentStep.Attribute attribute = request.getAttribute();
         return switch (request.getStepCase()) {
-            case CLAIMTABLE ->
-                new SegmentCommand.ClaimTable(
-                        segment, mirror, request.getClaimTable().getAdopt());
+            case CLAIMTABLE -> new SegmentCommand.ClaimTable(segment, mirror);
             case RELEASETABLE -> new SegmentCommand.Release(segment, mirror);
             case DELETETABLE -> new SegmentCommand.MirrorCall(mirror, new SegmentCommand.DeleteTable(segment, false));
             case SEAL -> new SegmentCommand.MirrorCall(mirror, new SegmentCommand.Seal(segment));

@@ -47,13 +47,11 @@ final class StreamJson {
 
     private StreamJson() {}
 
-    /** Describes an existing stream. The ID is missing while a node of version 0.2.0 owns the stream. */
+    /** Describes an existing stream. */
     static JsonObject of(StreamReply.Configuration stream) {
         JsonObject json = of(stream.stream(), stream.configuration());
         StreamReply.Identity identity = stream.identity();
-        return identity == null
-                ? json
-                : json.put("id", identity.id().toString()).put("firstSegmentNumber", identity.firstNumber());
+        return json.put("id", identity.id().toString()).put("firstSegmentNumber", identity.firstNumber());
     }
 
     static JsonObject of(StreamName stream, StreamConfiguration configuration) {

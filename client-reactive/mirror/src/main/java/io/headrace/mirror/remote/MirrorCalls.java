@@ -128,13 +128,11 @@ public final class MirrorCalls {
                                 .setExpected(expected)));
     }
 
-    /** Reserves a table segment for this mirror. It must be empty unless {@code adopt} is set. */
-    public Future<Void> claimTableSegment(String segment, boolean adopt) {
+    /** Reserves a table segment for this mirror. It must be empty, or already reserved. */
+    public Future<Void> claimTableSegment(String segment) {
         return execute(
                         segment,
-                        MirrorSegmentStep.newBuilder()
-                                .setClaimTable(
-                                        MirrorSegmentStep.Claim.newBuilder().setAdopt(adopt)))
+                        MirrorSegmentStep.newBuilder().setClaimTable(MirrorSegmentStep.Claim.getDefaultInstance()))
                 .mapEmpty();
     }
 

@@ -55,9 +55,9 @@ final class TargetTableManager {
     }
 
     private Future<Void> claim(TableName table, List<String> segments) {
-        // Version 0.2 marked only the first segment, so the others may have copied entries but no claim.
+
         return isOwned(segments.get(0))
-                .compose(isOwned -> isOwned ? claimAll(segments, true) : claimIfEmpty(table, segments));
+                .compose(isOwned -> isOwned ? claimAll(segments) : claimIfEmpty(table, segments));
     }
 
     /** Claims a new table, or one that a mirror created just before it exited. */
@@ -67,16 +67,16 @@ final class TargetTableManager {
         return Future.all(states)
                 .compose(
                         done -> states.stream().allMatch(state -> state.result().entries() == 0)
-                                ? claimAll(segments, false)
+                                ? claimAll(segments)
                                 : Future.failedFuture(notOwnedError(table.toString())));
     }
 
-    private Future<Void> claimAll(List<String> segments, boolean adopt) {
+    private Future<Void> claimAll(List<String> segments) {
         return Future.join(segments.stream()
                         .skip(1)
-                        .map(segment -> calls.claimTableSegment(segment, adopt))
+                        .map(segment -> calls.claimTableSegment(segment))
                         .toList())
-                .compose(done -> calls.claimTableSegment(segments.get(0), adopt));
+                .compose(done -> calls.claimTableSegment(segments.get(0)));
     }
 
     Future<Void> delete(TableName table) {
@@ -101,7 +101,7 @@ final class TargetTableManager {
     }
 
     private Future<Void> claimSegment(String segment) {
-        return calls.claimTableSegment(segment, false)
+        return calls.claimTableSegment(segment)
                 .recover(cause -> Future.failedFuture(
                         cause instanceof ConflictException
                                 ? new ConflictException("target table segment " + segment

@@ -46,7 +46,7 @@ public sealed interface StreamReply {
     /**
      * Whether a scope or stream exists.
      *
-     * @param scopeId null unless a scope was found by a node newer than version 0.2.0
+     * @param scopeId null unless a scope was found
      * @param deleting whether the scope is being deleted recursively
      */
     record Exists(boolean exists, @Nullable UUID scopeId, boolean deleting) implements StreamReply {
@@ -128,15 +128,9 @@ public sealed interface StreamReply {
      */
     record Identity(UUID id, int firstNumber) {}
 
-    /**
-     * A stream's configuration.
-     *
-     * @param identity null if the replying node runs version 0.2.0 or earlier
-     */
-    record Configuration(
-            StreamName stream,
-            StreamConfiguration configuration,
-            @Nullable Identity identity) implements StreamReply {}
+    /** A stream's configuration. */
+    record Configuration(StreamName stream, StreamConfiguration configuration, Identity identity)
+            implements StreamReply {}
 
     // ---------------------------------------------------------------------------------------------- segments
 
@@ -429,7 +423,7 @@ public sealed interface StreamReply {
      * A table's configuration.
      *
      * @param configuration null unless SUCCESS
-     * @param identity null unless SUCCESS, and if the replying node runs version 0.2.0 or earlier
+     * @param identity null unless SUCCESS
      */
     record Table(
             TableStatus status,
