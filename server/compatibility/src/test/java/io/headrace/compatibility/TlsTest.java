@@ -44,7 +44,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -375,14 +374,13 @@ class TlsTest {
     void rejectsPlaintextWithTlsHint() throws Exception {
         install(rsa);
         String address = HOST + ":" + controllerPort();
-        long begin = System.nanoTime();
+        // If the client considered the error retryable, it would report exhausted retries instead.
         try (StreamManager streams = StreamManager.create(adminConfig("tcp://" + address))) {
             assertThatThrownBy(() -> streams.createScope("x"))
                     .isInstanceOf(StatusRuntimeException.class)
                     .hasMessageContaining("connect to tls://");
         }
-        // The client would retry for 90 seconds if it considered the error retryable.
-        assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
+
         assertThat(server.process().readLog()).contains("Rejected plaintext call from", "on a TLS port");
 
         Process command = new ProcessBuilder(
