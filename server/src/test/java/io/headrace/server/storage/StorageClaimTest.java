@@ -75,6 +75,22 @@ final class StorageClaimTest {
     }
 
     @Test
+    void rejectsStorageThatDoesNotListNewFiles() {
+        try (ChunkStorage chunks = chunks(data);
+                ChunkStorage longTerm = ChunkStorages.open(storage.toUri());
+                ChunkStorage empty = chunks(temporary)) {
+            ChunkStorage unlisted = (ChunkStorage) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {ChunkStorage.class},
+                    (proxy, method, arguments) ->
+                            method.invoke(method.getName().equals("list") ? empty : longTerm, arguments));
+            try (StorageClaim claim = claim(chunks, unlisted, NEVER, reason -> {})) {
+                assertThatThrownBy(() -> identify(claim.guard(unlisted))).hasMessageContaining("does not list");
+            }
+        }
+    }
+
+    @Test
     void recoversFromCrashBetweenTokenWrites() throws IOException {
         start(data);
         Files.createFile(singleEntry(data.resolve("chunks/tokens")).resolve("000000000003-killed"));

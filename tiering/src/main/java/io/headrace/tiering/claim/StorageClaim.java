@@ -398,7 +398,7 @@ public final class StorageClaim implements AutoCloseable {
         ClaimToken token = issuer.issue(isClosing);
         storage.put(directory + token.name(), "");
         // Two copies may have passed the check concurrently. At least one of them now sees the other's token.
-        NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
+        NavigableSet<ClaimToken> stored = listAfterWriting(token);
         for (ClaimToken added : previous.isEmpty() ? stored : stored.tailSet(previous.last(), false)) {
             if (!added.equals(token) && !issuer.hasIssued(added)) {
                 conflict = Optional.of(issuer.describeConflict(added));
@@ -414,6 +414,22 @@ public final class StorageClaim implements AutoCloseable {
         } catch (StorageException e) {
             LOG.debug("Failed to retire old tokens; retrying at the next renewal", e);
         }
+    }
+
+    /** Fails if the storage hides new files, because every check of the claim relies on listings. */
+    private NavigableSet<ClaimToken> listAfterWriting(ClaimToken token) {
+        for (int attempt = 0; attempt < LISTINGS_BEFORE_CONFLICT; attempt++) {
+            NavigableSet<ClaimToken> stored = ClaimToken.list(storage, issuer.owner());
+            // Another node may already have replaced the token.
+            if (newestGeneration(stored) >= token.generation()) {
+                return stored;
+            }
+        }
+        String name = ClaimToken.directory(issuer.owner()) + token.name();
+        String reason =
+                "the storage does not list " + name + " after writing it: use a storage with consistent listings";
+        storage.delete(name);
+        throw held ? new StorageException(StorageException.Kind.UNAVAILABLE, reason) : reject(reason);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
@@ -21,6 +22,9 @@ final class HadoopSettings {
             "true",
             "ipc.client.connect.timeout",
             "5000",
+            // Closes the connection to a silent NameNode. By default, all workers would wait on it for two minutes.
+            "ipc.client.rpc-timeout.ms",
+            "30000",
             // By default, retries of an unreadable block take up to 27 s, nearly the whole deadline of the read.
             "dfs.client.retry.window.base",
             "300",
@@ -50,7 +54,12 @@ final class HadoopSettings {
                                 + " configuration directory");
             }
         }
-        DEFAULT_OVERRIDES.forEach((name, value) -> {
+        Map<String, String> overrides = new HashMap<>(DEFAULT_OVERRIDES);
+        // An observer NameNode lags, and would report another node's new chunk as missing or too short.
+        for (String service : configuration.getTrimmedStrings("dfs.nameservices")) {
+            overrides.put("dfs.client.failover.observer.auto-msync-period." + service, "0ms");
+        }
+        overrides.forEach((name, value) -> {
             if (isDefault(configuration, name)) {
                 configuration.set(name, value);
             }

@@ -28,6 +28,7 @@ import org.apache.hadoop.fs.Options.Rename;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.hdfs.BlockMissingException;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
+import org.apache.hadoop.hdfs.ViewDistributedFileSystem;
 import org.apache.hadoop.hdfs.client.HdfsDataInputStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,7 +63,8 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     }
 
     /**
-     * Opens a storage without waiting for the NameNode. The directory is created with the first chunk.
+     * Opens a storage without waiting for the NameNode, unless a mount table must be resolved.
+     * The directory is created with the first chunk.
      *
      * @param directory {@code hdfs://host:port/path} or {@code hdfs://nameservice/path}
      * @param openBlockBytes the block size for chunks whose length is not known in advance
@@ -71,6 +73,13 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     static HdfsChunkStorage open(URI directory, Configuration settings, long openBlockBytes, StorageOptions options) {
         try {
             FileSystem opened = FileSystem.newInstance(directory, settings);
+            if (opened instanceof ViewDistributedFileSystem view) {
+                try (view) {
+                    Configuration direct = new Configuration(settings);
+                    direct.setClass("fs.hdfs.impl", DistributedFileSystem.class, FileSystem.class);
+                    return open(resolveMount(view, new Path(directory.getPath())), direct, openBlockBytes, options);
+                }
+            }
             if (opened instanceof DistributedFileSystem hdfs) {
                 HdfsChunkStorage storage =
                         new HdfsChunkStorage(hdfs, new Path(directory.getPath()), openBlockBytes, options);
@@ -91,6 +100,14 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
                             + " Hadoop configuration",
                     e);
         }
+    }
+
+    /** Listings and sync flags bypass a mount table, so the storage uses the target directly. Contacts the NameNode. */
+    private static URI resolveMount(FileSystem view, Path root) throws IOException {
+        if (!view.exists(root)) {
+            view.mkdirs(root);
+        }
+        return view.resolvePath(root).toUri();
     }
 
     @Override
