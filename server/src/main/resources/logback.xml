@@ -4,16 +4,17 @@
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <turboFilter class="io.headrace.server.launch.BrokenConnectionFilter"/>
 
+  <!-- BookKeeper passes the bookie, the ledger and the error in the MDC instead of the message. -->
   <appender name="stderr" class="io.headrace.server.launch.RateLimitedAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n%rEx{full}</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%replace( [%mdc]){'^ \[\]$', ''}%n%rEx{full}</pattern>
     </encoder>
   </appender>
   <appender name="stderr-brief" class="io.headrace.server.launch.RateLimitedAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%replace( %ex{short}){'[\r\n]+.*|^ $', ''}%n%nopex</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%replace( [%mdc]){'^ \[\]$', ''}%replace( %ex{short}){'[\r\n]+.*|^ $', ''}%n%nopex</pattern>
     </encoder>
   </appender>
 

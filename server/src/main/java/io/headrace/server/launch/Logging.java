@@ -77,7 +77,7 @@ final class Logging {
         encoder.setWithNanoseconds(false);
         encoder.setWithContext(false);
         encoder.setWithMarkers(false);
-        encoder.setWithMDC(false);
+
         encoder.setWithKVPList(false);
         encoder.start();
         return encoder;

@@ -17,17 +17,33 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class LoggingTest {
     private final LoggerContext context = new LoggerContext();
+
+    @BeforeEach
+    void setUp() {
+        context.setMDCAdapter(new LogbackMDCAdapter());
+    }
+
+    @Test
+    void printsAttributesOfLibraryMessages() throws JoranException {
+        configure();
+        context.getMDCAdapter().put("ledgerId", "7");
+
+        assertThat(text("org.apache", null)).contains("a line [ledgerId=7]");
+        assertThat(text("ROOT", null)).contains("a line [ledgerId=7]");
+        assertThat(line("{}", null).getJsonObject("mdc").getString("ledgerId")).isEqualTo("7");
+    }
 
     @Test
     void writesStandardFieldsAsJson() {
         JsonObject line = line("a \"quote\", a \\ and\r\n\ta line of {} \u0001 \u00e4\u2028\ud83d\ude00", null);
         assertThat(line.fieldNames())
                 .containsExactlyInAnyOrder(
-                        "timestamp", "level", "threadName", "loggerName", "formattedMessage", "throwable");
+                        "timestamp", "level", "threadName", "loggerName", "mdc", "formattedMessage", "throwable");
         assertThat(line.getValue("throwable")).isNull();
         assertThat(line.getLong("timestamp")).isEqualTo(1_234_567_890_123L);
         assertThat(line.getString("level")).isEqualTo("WARN");
@@ -86,7 +102,7 @@ final class LoggingTest {
     }
 
     private void configure() throws JoranException {
-        context.setMDCAdapter(new LogbackMDCAdapter());
+
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);
         configurator.doConfigure(Logging.class.getResource("/logback.xml"));
