@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,9 @@ public final class ControllerRpcClient {
      * are also checked when several controllers are configured.
      */
     private static final Duration PING_DELAY = Duration.ofSeconds(4);
+
+    /** How long a lookup waits for one controller before it also queries the next. */
+    private static final Duration HEDGE_DELAY = Duration.ofSeconds(1);
 
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(4);
 
@@ -94,6 +98,31 @@ public final class ControllerRpcClient {
     }
 
     /**
+     * Like {@link #call}, for a read-only method on the failover path. A lost machine often ran both the segment store and
+     * the current controller, so a second controller is queried if the first is slow. The first to respond becomes current.
+     */
+    public <Q extends Message, A extends Message> Future<A> lookUp(String method, Q message, A responsePrototype) {
+        loop.checkInLoop();
+        Call<Q, A> call = new Call<>(method, message, responsePrototype);
+        if (controllers.size() == 1) {
+            return call.start();
+        }
+        int second = (current + 1) % controllers.size();
+        ClientLoop.Cancellable hedge = loop.schedule(HEDGE_DELAY, () -> call.attempt(second));
+        return call.start().onComplete(ignored -> hedge.cancel());
+    }
+
+    /**
+     * Stops using a connection on which a call has timed out, unless {@link #checkLiveness} can still ping it. Its other calls
+     * may complete.
+     */
+    private void retireIfSilent(HttpConnection connection) {
+        if (!responsive.contains(connection)) {
+            var unused = connection.shutdown(deadline.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /**
      * Pings a connection and closes it on timeout, so that its calls are retried on a new one. Otherwise a dead
      * connection would stay in use until the OS times it out, which takes many minutes.
      *
@@ -138,17 +167,22 @@ public final class ControllerRpcClient {
         }
 
         private void attempt() {
+            attempt(current);
+        }
+
+        private void attempt(int controllerIndex) {
             if (result.future().isComplete()) {
                 return; // the client was closed
             }
-            int controllerIndex = current;
+
             long timeoutNanos = Math.max(TimeUnit.MILLISECONDS.toNanos(1), attemptTimeoutNanos());
             Promise<A> attempt = Promise.promise();
             // Unlike the gRPC deadline, this timer also covers connection setup. It must fire first, because
             // Vert.x reports an exceeded deadline as CANCELLED.
             ClientLoop.Cancellable timer = loop.schedule(
                     Duration.ofNanos(timeoutNanos),
-                    () -> attempt.tryFail("no response within " + timeoutNanos / 1_000_000 + " ms"));
+                    () -> attempt.tryFail(
+                            new TimeoutException("no response within " + timeoutNanos / 1_000_000 + " ms")));
             client.request(controllers.get(controllerIndex), rpc)
                     .compose(request -> {
                         request.timeout(timeoutNanos, TimeUnit.NANOSECONDS);
@@ -156,7 +190,12 @@ public final class ControllerRpcClient {
                                 value -> request.headers().set(HttpHeaders.AUTHORIZATION, value.authorization()));
                         ClientLoop.Cancellable pingTimer =
                                 loop.schedule(PING_DELAY, () -> checkLiveness(request.connection()));
-                        attempt.future().onComplete(ignored -> pingTimer.cancel());
+                        attempt.future().onComplete(outcome -> {
+                            pingTimer.cancel();
+                            if (outcome.cause() instanceof TimeoutException) {
+                                retireIfSilent(request.connection());
+                            }
+                        });
                         return request.send(message).onSuccess(response -> responsive.add(request.connection()));
                     })
                     // Unlike collect() and pipeTo(), last() fails on an error status in the trailers.
@@ -165,7 +204,16 @@ public final class ControllerRpcClient {
                     .onComplete(attempt::tryComplete, attempt::tryFail);
             attempt.future()
                     .onComplete(ignored -> timer.cancel())
-                    .onComplete(result::tryComplete, cause -> onAttemptFailed(controllerIndex, cause));
+                    .onComplete(
+                            response -> onAttemptSucceeded(controllerIndex, response),
+                            cause -> onAttemptFailed(controllerIndex, cause));
+        }
+
+        private void onAttemptSucceeded(int controllerIndex, A response) {
+            if (!result.future().isComplete()) {
+                current = controllerIndex;
+                result.complete(response);
+            }
         }
 
         private boolean isPermanent(GrpcStatus status) {

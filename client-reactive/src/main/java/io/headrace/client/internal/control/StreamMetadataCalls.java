@@ -169,7 +169,7 @@ public final class StreamMetadataCalls {
                 .setSegmentId(segment.id())
                 .build();
         return controller
-                .call("getURI", id, NodeUri.getDefaultInstance())
+                .lookUp("getURI", id, NodeUri.getDefaultInstance())
                 .map(node -> HostAndPort.create(node.getEndpoint(), node.getPort()));
     }
 
@@ -184,7 +184,7 @@ public final class StreamMetadataCalls {
                 .setAccessOperation(StreamInfo.AccessOperation.READ_WRITE)
                 .build();
         return controller
-                .call("getDelegationToken", stream, DelegationToken.getDefaultInstance())
+                .lookUp("getDelegationToken", stream, DelegationToken.getDefaultInstance())
                 .map(DelegationToken::getDelegationToken);
     }
 

@@ -10,11 +10,14 @@ import io.headrace.client.UnavailableException;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.grpc.common.GrpcStatus;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -65,6 +68,21 @@ final class ControllerRpcClientTest {
                             () -> client.administration().createScope("scope").blockingGet())
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining("no response within");
+        }
+    }
+
+    @Test
+    void replacesConnectionThatNeverResponded() {
+        Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
+        try (HeadraceClient client =
+                HeadraceClient.connect(ClientOptions.of(listen(request -> connections.add(request.connection())))
+                        .withLoops(1)
+                        .withDeadline(Duration.ofMillis(500)))) {
+            while (connections.size() < 2) {
+                assertThatThrownBy(() ->
+                                client.administration().createScope("scope").blockingGet())
+                        .isInstanceOf(UnavailableException.class);
+            }
         }
     }
 
