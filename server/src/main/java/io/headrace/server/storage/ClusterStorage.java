@@ -168,7 +168,8 @@ public final class ClusterStorage {
         ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
         return started.add(
                 "rows",
-                new RocksCheckpointStore(data.resolve("rows"), claim.guard(chunks), RocksOptions.forThisProcess()),
+                RocksCheckpointStore.withLocalCopies(
+                        data.resolve("rows"), claim.guard(chunks), RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
     }
 }

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -62,6 +63,10 @@ final class CheckpointUploader {
     private final Set<String> deletionCandidates = new LinkedHashSet<>();
 
     private @Nullable String identity;
+
+    /** The checkpoint that was restored from local files, until its table files have been looked up in the storage. */
+    private @Nullable Manifest unchecked;
+
     private long number;
     private boolean listed;
 
@@ -179,8 +184,23 @@ final class CheckpointUploader {
         storedTables.forEach(table -> tables.put(table.name(), table));
     }
 
+    /** Records a restore from local files. The storage is not accessed before the next upload. */
+    void onRestoredLocally(Checkpoint checkpoint, Manifest manifest) {
+        known.put(checkpoint, manifest);
+        unchecked = manifest;
+    }
+
+    /** Returns the manifest of a checkpoint that {@link #save} has just returned. */
+    Manifest manifestOf(Checkpoint checkpoint) {
+        return Objects.requireNonNull(known.get(checkpoint));
+    }
+
     /** Returns the table files in a directory that have not been uploaded yet. */
     List<Path> newTables(Path files) throws IOException {
+        if (unchecked != null) {
+            existingTables(unchecked).forEach(table -> tables.put(table.name(), table));
+            unchecked = null;
+        }
         try (Stream<Path> all = Files.list(files)) {
             return all.filter(file -> {
                         String name = CheckpointChunkStore.fileName(file);

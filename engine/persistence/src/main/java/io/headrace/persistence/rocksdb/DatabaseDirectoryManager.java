@@ -56,8 +56,10 @@ final class DatabaseDirectoryManager {
      * Creates a directory with a checkpoint's files, downloading only those that are not available locally. A disk
      * error may mean that previous databases have filled the disk, so in that case only this checkpoint's files are
      * kept for the next attempt.
+     *
+     * @param cached further directories that may contain the files
      */
-    Path build(Manifest manifest, CheckpointChunkStore chunks) throws IOException {
+    Path build(Manifest manifest, CheckpointChunkStore chunks, List<Path> cached) throws IOException {
         Path target = newPath("rows");
         List<Path> previous = directories();
         try {
@@ -71,7 +73,8 @@ final class DatabaseDirectoryManager {
         boolean isKept = false;
         try {
             for (StoredFile table : manifest.tables()) {
-                if (!link(table, previous, target.resolve(requireValidName(table.name())))) {
+                Path file = target.resolve(requireValidName(table.name()));
+                if (!link(table, cached, file) && !link(table, previous, file)) {
                     missing.add(table);
                 }
             }

@@ -40,6 +40,10 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     private final ExecutorService restoreExecutor;
     private final ExecutorService writeExecutor;
     private final ExecutorService uploadExecutor;
+    private final LocalCheckpointCache cache;
+
+    /** Restores from local files, so that these restores do not queue behind downloads from an unresponsive storage. */
+    private final ExecutorService localRestoreExecutor;
 
     /**
      * Loads the RocksDB native library for other users of RocksDB in this process, such as a bookie.
@@ -65,11 +69,24 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
      * @param chunks the storage for checkpoints; not closed by this store
      */
     public RocksCheckpointStore(Path directory, ChunkStorage chunks, RocksOptions options) {
+        this(directory, chunks, options, new LocalCheckpointCache(null));
+    }
+
+    /** Creates a store that can reopen its partitions while {@code chunks} is unavailable. */
+    public static RocksCheckpointStore withLocalCopies(Path directory, ChunkStorage chunks, RocksOptions options) {
+        return new RocksCheckpointStore(
+                directory, chunks, options, new LocalCheckpointCache(directory.resolve("checkpoints")));
+    }
+
+    private RocksCheckpointStore(
+            Path directory, ChunkStorage chunks, RocksOptions options, LocalCheckpointCache cache) {
+        this.cache = cache;
         this.directory = directory;
         this.chunks = new CheckpointChunkStore(chunks);
         this.memory = new RocksSharedResources(options, directory);
         this.readers = newThreadPool("rows-readers", options.threads());
         this.restoreExecutor = newThreadPool("rows-restores", options.threads());
+        this.localRestoreExecutor = newThreadPool("rows-local-restores", options.threads());
         this.writeExecutor = newThreadPool("rows-changes", options.threads());
         this.uploadExecutor = newThreadPool("rows-checkpoints", options.threads());
     }
@@ -152,6 +169,19 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return verifiers;
     }
 
+    /** Returns the partitions that have a local checkpoint, which another node may have superseded. Does not block. */
+    public Set<String> cachedPartitions() {
+        return cache.partitions();
+    }
+
+    LocalCheckpointCache cache() {
+        return cache;
+    }
+
+    Executor localRestores() {
+        return localRestoreExecutor;
+    }
+
     Path directory() {
         return directory;
     }
@@ -172,12 +202,14 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     @Override
     public void close() {
         restoreExecutor.shutdownNow();
+        localRestoreExecutor.shutdownNow();
         uploadExecutor.shutdownNow();
         readers.shutdown();
         boolean terminated = false;
         try {
             // Let pending database closes finish.
-            terminated = shutdownAndAwait(restoreExecutor)
+            terminated = shutdownAndAwait(localRestoreExecutor)
+                    && shutdownAndAwait(restoreExecutor)
                     && shutdownAndAwait(writeExecutor)
                     && shutdownAndAwait(uploadExecutor)
                     && shutdownAndAwait(readers);

@@ -32,6 +32,8 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     private final RocksSharedResources memory;
     private final CheckpointChunkStore chunks;
     private final Executor readers;
+    private final Executor localRestores;
+    private final LocalCheckpointCache cache;
     private final SerialQueue restoreQueue;
     private final SerialQueue writeQueue;
     private final SerialQueue uploadQueue;
@@ -65,6 +67,8 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
         this.memory = store.memory();
         this.chunks = store.chunks();
         this.readers = store.readers();
+        this.localRestores = store.localRestores();
+        this.cache = store.cache();
         this.restoreQueue = restoreQueue;
         this.writeQueue = writeQueue;
         this.uploadQueue = uploadQueue;
@@ -76,14 +80,34 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
 
     @Override
     public void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored) {
-        restoreQueue.execute(() -> {
-            try {
-                InitialState fetched = checkpoint == null ? emptyState() : fetch(checkpoint);
-                writeQueue.execute(() -> completeRestore(fetched, restored));
-            } catch (IOException | RuntimeException | Error e) {
-                runOnLoop(() -> restored.failed(toLogException("restore rows", e)));
+        localRestores.execute(() -> runRestoreStep(restored, () -> {
+            cache.retainOnly(partition, checkpoint);
+            if (checkpoint == null) {
+                return emptyState();
             }
-        });
+            InitialState local = loadLocal(checkpoint);
+            if (local == null) {
+                restoreQueue.execute(() -> runRestoreStep(restored, () -> fetch(checkpoint)));
+            }
+            return local;
+        }));
+    }
+
+    private interface RestoreStep {
+        /** Returns null if a later step completes the restore. */
+        @Nullable
+        InitialState run() throws IOException;
+    }
+
+    private void runRestoreStep(Callback<ByteBuf> restored, RestoreStep step) {
+        try {
+            InitialState state = closed ? null : step.run();
+            if (state != null) {
+                writeQueue.execute(() -> completeRestore(state, restored));
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            runOnLoop(() -> restored.failed(toLogException("restore rows", e)));
+        }
     }
 
     private void completeRestore(InitialState fetched, Callback<ByteBuf> restored) {
@@ -128,13 +152,25 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
                 Unpooled.EMPTY_BUFFER, withRows ? directory.newPath("rows") : null, "an empty database", () -> {});
     }
 
+    private @Nullable InitialState loadLocal(Checkpoint checkpoint) throws IOException {
+        LocalCheckpointCache.Entry cached = cache.get(checkpoint);
+        ByteBuf snapshot = cached == null ? null : cached.readSnapshot().orElse(null);
+        if (cached == null || snapshot == null) {
+            return null;
+        }
+        Path rows = withRows ? directory.build(cached.manifest(), chunks, List.of(cached.directory())) : null;
+        return new InitialState(
+                snapshot, rows, checkpoint.toString(), () -> uploads.onRestoredLocally(checkpoint, cached.manifest()));
+    }
+
     private InitialState fetch(Checkpoint checkpoint) throws IOException {
         Manifest manifest = uploads.readManifest(checkpoint);
         ByteBuf snapshot = chunks.load(manifest.snapshot());
         boolean complete = false;
         try {
-            Path rows = withRows ? directory.build(manifest, chunks) : null;
+            Path rows = withRows ? directory.build(manifest, chunks, List.of()) : null;
             List<StoredFile> existingTables = uploads.existingTables(manifest);
+            cache.add(partition, checkpoint, manifest, rows, snapshot);
             complete = true;
             return new InitialState(
                     snapshot,
@@ -256,6 +292,7 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
                 verify(files);
             }
             Checkpoint checkpoint = uploads.save(frame, files, snapshot);
+            cache.add(partition, checkpoint, uploads.manifestOf(checkpoint), files, snapshot);
             runOnLoop(() -> saved.done(checkpoint));
         } catch (RocksDBException | IOException | RuntimeException | Error e) {
             runOnLoop(() -> saved.failed(toLogException("store a checkpoint", e)));
@@ -286,6 +323,7 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     public void published(List<Checkpoint> kept, List<Checkpoint> dropped) {
         uploadQueue.execute(() -> {
             if (!closed) {
+                cache.retainOnly(partition, kept.get(0));
                 uploads.onPublished(kept);
                 verifier.onPublished();
             }

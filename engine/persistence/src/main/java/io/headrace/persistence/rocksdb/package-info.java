@@ -26,6 +26,8 @@
  * {@code CheckpointVerifier} repairs one from the other. Chunk names include the owner's epoch, so a stale owner cannot
  * modify its successor's chunks, and chunks orphaned by a crash can be found by listing.
  *
+ * <p>A cluster node also keeps the latest checkpoint on its own disk ({@code LocalCheckpointCache}), and prefers that copy.
+ *
  * <p><b>Memory.</b> All databases share one cache, which also accounts for unflushed rows, indexes and filters; RocksDB
  * uses very little other memory. The launcher configures the C allocator to return freed memory to the OS. With default
  * settings, it retained several times the amount in use.

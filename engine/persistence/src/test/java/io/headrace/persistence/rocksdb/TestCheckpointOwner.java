@@ -53,7 +53,11 @@ final class TestCheckpointOwner implements AutoCloseable {
     int misses;
 
     TestCheckpointOwner(Path directory, ChunkStorage chunks, long epoch) {
-        store = new RocksCheckpointStore(directory, chunks, RocksOptions.DEFAULT);
+        this(new RocksCheckpointStore(directory, chunks, RocksOptions.DEFAULT), epoch);
+    }
+
+    TestCheckpointOwner(RocksCheckpointStore store, long epoch) {
+        this.store = store;
         checkpoints = store.open("p-0", epoch, true, loop);
     }
 
