@@ -33,7 +33,7 @@ final class RegistrySession {
     RegistrySession(ZooKeeperRegistry registry, long number, String servers, int timeoutMillis) throws IOException {
         this.registry = registry;
         this.timeoutMillis = timeoutMillis;
-        client = new ZooKeeper(servers, timeoutMillis, event -> registry.execute(() -> onEvent(event)));
+        client = FailoverHostProvider.connect(servers, timeoutMillis, event -> registry.execute(() -> onEvent(event)));
         view = new ViewReader(registry, this, client, number, this::onViewLoaded);
         registrar = new NodeRegistrar(registry, this, client, view);
         claimer = new PartitionClaimer(registry, this, client, view);
@@ -79,7 +79,8 @@ final class RegistrySession {
             view.reload();
         } else if (event.getState() == KeeperState.Disconnected) {
             int generation = ++connectionGeneration;
-            int timeout = sessionMillis();
+            // The margin covers a leader election, after which the servers restart the timeout.
+            int timeout = sessionMillis() * 5 / 4;
             registry.schedule(timeout, () -> {
                 if (!closed && connectionGeneration == generation) {
                     LOG.warn("Disconnected from ZooKeeper for {} ms; abandoning the session", timeout);

@@ -27,7 +27,15 @@ import org.apache.zookeeper.server.quorum.QuorumPeerMain;
  * default). The server runs until the process exits, which is safe at any time.
  */
 public final class ZooKeeperMember {
-    private static final int TICK_MILLIS = 1_000;
+    private static final int TICK_MILLIS = 500;
+
+    /** How long the servers take to detect a lost leader. No ledger can replace a bookie during this time. */
+    private static final int SYNC_MILLIS = 3_000;
+
+    private static final int INIT_MILLIS = 20_000;
+    private static final int MIN_SESSION_MILLIS = 2_000;
+    private static final int MAX_SESSION_MILLIS = 20_000;
+    private static final int IDENTITY_CHECK_MILLIS = 1_000;
     private static final int POLL_MILLIS = 50;
 
     private ZooKeeperMember() {}
@@ -57,8 +65,10 @@ public final class ZooKeeperMember {
         PortAvailabilityCheck.check("ZooKeeper", host, port);
         Properties properties = new Properties();
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
-        properties.setProperty("initLimit", "20");
-        properties.setProperty("syncLimit", "10");
+        properties.setProperty("initLimit", Integer.toString(INIT_MILLIS / TICK_MILLIS));
+        properties.setProperty("syncLimit", Integer.toString(SYNC_MILLIS / TICK_MILLIS));
+        properties.setProperty("minSessionTimeout", Integer.toString(MIN_SESSION_MILLIS));
+        properties.setProperty("maxSessionTimeout", Integer.toString(MAX_SESSION_MILLIS));
         properties.setProperty("dataDir", directory.toString());
         String listener = certificate.isPresent() ? "secureClientPort" : "clientPort";
         properties.setProperty(listener, Integer.toString(port));
@@ -107,8 +117,8 @@ public final class ZooKeeperMember {
         var unused = Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("zookeeper-identity"))
                 .scheduleWithFixedDelay(
                         () -> ZooKeeperIdentityCheck.detectReplacement(bound).ifPresent(onFailure),
-                        TICK_MILLIS,
-                        TICK_MILLIS,
+                        IDENTITY_CHECK_MILLIS,
+                        IDENTITY_CHECK_MILLIS,
                         TimeUnit.MILLISECONDS);
     }
 
