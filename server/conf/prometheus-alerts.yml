@@ -36,6 +36,13 @@ groups:
           severity: critical
         annotations:
           summary: 'The p99 log append latency exceeds 500 ms; check the bookie disks'
+      - alert: HeadraceBookieSuspect
+        expr: 'max by (bookie, address) (headrace_bookie_suspect) > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The bookie at {{ $labels.address }} is slow or unresponsive; check that machine'
       - alert: HeadraceReaderLagHigh
         expr: 'headrace_reader_group_lag_seconds > 900'
         for: 5m
@@ -119,7 +126,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The journal disk is full or unresponsive: free up disk space, or repair the disk'
+          summary: 'A server''s disk is full or unresponsive: free up disk space, or repair the disk'
       - alert: HeadraceBookieMissing
         expr: 'headrace_problems{kind="bookie_missing"} > 0'
         for: 1m
@@ -127,6 +134,34 @@ groups:
           severity: warning
         annotations:
           summary: 'A bookie that holds ledgers is not running: start the bookie, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie'
+      - alert: HeadraceBookieSlow
+        expr: 'headrace_problems{kind="bookie_slow"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A bookie is much slower than the others: check the disk, CPU and network of its machine; nodes avoid the bookie if a spare exists'
+      - alert: HeadraceBookieUnresponsive
+        expr: 'headrace_problems{kind="bookie_unresponsive"} > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A registered bookie does not respond: check the process, disk and network of its machine; stop a hung bookie, so that its ledgers are re-replicated'
+      - alert: HeadraceBookieAwaited
+        expr: 'headrace_problems{kind="bookie_awaited"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Partitions cannot recover without a missing bookie: start that bookie, or run headrace cluster recover to continue without it. That loses the latest acknowledged events if the disk of a running bookie was rolled back or lost synced writes'
+      - alert: HeadraceBookiesUnreachable
+        expr: 'headrace_problems{kind="bookies_unreachable"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A node cannot write to enough bookies: check the bookies and the node''s network; its partitions move to nodes that are not affected'
       - alert: HeadraceBookieReadOnly
         expr: 'headrace_problems{kind="bookie_read_only"} > 0'
         for: 1m

@@ -14,7 +14,11 @@ const last = values => values?.at(-1) ?? 0
 
 /** Reports the problems of one node. */
 function checkNode(health, bad, note) {
-  const shownBelow = ['disk_failing', 'checkpoint_failing', health.longTermStorage?.problem && 'storage_fails']
+  const shownBelow = [
+    health.disk && 'disk_failing',
+    'checkpoint_failing',
+    health.longTermStorage?.problem && 'storage_fails'
+  ]
   const problems = (health.problems ?? []).filter(({ kind }) => !shownBelow.includes(kind))
   problems.forEach(({ subject, message, remedy }) =>
     bad(`${subject}: ${message}.`, `${remedy[0].toUpperCase()}${remedy.slice(1)}.`, { command: './headrace doctor' })

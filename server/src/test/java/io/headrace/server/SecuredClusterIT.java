@@ -250,7 +250,15 @@ final class SecuredClusterIT {
             started.add(
                     startSecured(security, "zookeeper", "--port", ports.get(0).toString()));
             started.get(0).awaitReady();
-            started.add(startSecured(security, "bookie", "--port", ports.get(1).toString(), "--zookeeper", zooKeeper));
+            started.add(startSecured(
+                    security,
+                    "bookie",
+                    "--bookie-http-port",
+                    "0",
+                    "--port",
+                    ports.get(1).toString(),
+                    "--zookeeper",
+                    zooKeeper));
             started.get(1).awaitReady();
             started.add(startNode(security, zooKeeper, "controller", LOOPBACK));
             started.add(startNode(security, zooKeeper, "store", "localhost"));

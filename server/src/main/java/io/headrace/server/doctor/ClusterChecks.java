@@ -207,8 +207,15 @@ final class ClusterChecks {
     /** Returns the bookies that hold required ledgers but are not running. */
     private Set<String> findMissingWithLedgers(String zooKeeper, Findings findings) throws InterruptedException {
         try {
-            return ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate))
-                    .missing();
+            ReplicationReport report =
+                    ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate));
+            if (!report.misplaced().isEmpty()) {
+                findings.warning(
+                        "ledgers",
+                        report.misplaced().size() + " ledgers span fewer zones than the cluster has",
+                        "run a healthy bookie in every zone; logs then continue in new ledgers, and the others are deleted as the logs are truncated");
+            }
+            return report.missing();
         } catch (LogException e) {
             findings.problem("ledgers", String.valueOf(e.getMessage()), "check that the bookies use this ZooKeeper");
             return Set.of();
@@ -267,7 +274,7 @@ final class ClusterChecks {
     }
 
     static void checkDisk(NodeInfo node, Findings findings) {
-        if (!node.rejected().isEmpty()) {
+        if (node.faults().isEmpty() && !node.rejected().isEmpty()) {
             findings.problem(
                     node.id() + ", disk",
                     "a disk problem prevents the node from opening "

@@ -2,6 +2,7 @@
 package io.headrace.server.health;
 
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
+import io.headrace.persistence.bookkeeper.BookieStatus;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.MetricSamples;
@@ -22,6 +23,20 @@ public final class BookieHealth {
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         logs.replication().ifPresent(report -> addProblems(report, problems));
+        for (BookieStatus bookie : logs.prober().statuses()) {
+            String name = "the bookie at " + bookie.address();
+            switch (bookie.state()) {
+                case HEALTHY -> {}
+                case SLOW ->
+                    problems.add(new Problem(
+                            Problem.Kind.BOOKIE_SLOW, bookie.id(), name + " syncs much more slowly than the others"));
+                case UNRESPONSIVE ->
+                    problems.add(new Problem(
+                            Problem.Kind.BOOKIE_UNRESPONSIVE,
+                            bookie.id(),
+                            name + " is registered but does not respond"));
+            }
+        }
         if (logs.space().isLowOnSpace()) {
             problems.add(new Problem(
                     Problem.Kind.BOOKIES_FULL,
@@ -33,10 +48,23 @@ public final class BookieHealth {
 
     private void addProblems(ReplicationReport report, List<Problem> to) {
         for (String bookie : report.missing()) {
-            to.add(new Problem(Problem.Kind.BOOKIE_MISSING, bookie, "the bookie holds ledgers but is not running"));
+            to.add(new Problem(
+                    Problem.Kind.BOOKIE_MISSING,
+                    bookie,
+                    "the bookie at " + report.addressOf(bookie) + " holds ledgers but is not running"));
+        }
+        for (String bookie : report.awaited()) {
+            to.add(new Problem(
+                    Problem.Kind.BOOKIE_AWAITED,
+                    bookie,
+                    "only the bookie at " + report.addressOf(bookie)
+                            + " can confirm that the restarted bookies have all entries"));
         }
         for (String bookie : report.readOnly()) {
-            to.add(new Problem(Problem.Kind.BOOKIE_READ_ONLY, bookie, "the bookie does not accept writes"));
+            to.add(new Problem(
+                    Problem.Kind.BOOKIE_READ_ONLY,
+                    bookie,
+                    "the bookie at " + report.addressOf(bookie) + " does not accept writes"));
         }
         if (report.writable().size() < ensembleSize) {
             to.add(new Problem(
@@ -62,6 +90,11 @@ public final class BookieHealth {
     }
 
     public void addTo(MetricSamples to) {
+        for (BookieStatus bookie : logs.prober().statuses()) {
+            to.add(Metric.BOOKIE_PROBE_SECONDS, bookie.latencyMillis() / 1e3, bookie.id(), bookie.address());
+            to.add(Metric.BOOKIE_FAILURES, bookie.failures(), bookie.id(), bookie.address());
+            to.add(Metric.BOOKIE_SUSPECT, bookie.state() != BookieStatus.State.HEALTHY, bookie.id(), bookie.address());
+        }
         logs.space().freeBytes().forEach((bookie, bytes) -> to.add(Metric.BOOKIE_FREE_BYTES, bytes, bookie));
         logs.replication().ifPresent(report -> {
             to.add(Metric.BOOKIES, report.writable().size(), "writable");
@@ -69,6 +102,7 @@ public final class BookieHealth {
             to.add(Metric.BOOKIES, report.missing().size(), "missing");
             to.add(Metric.LEDGERS_UNDER_REPLICATED, count(report.underReplicated()));
             to.add(Metric.LEDGERS_UNRECOVERABLE, count(report.unrecoverable()));
+            to.add(Metric.LEDGERS_MISPLACED, report.misplaced().size());
         });
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
+import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.cli.Version;
 import io.headrace.server.storage.LocalJournal;
@@ -28,7 +29,7 @@ public final class HealthReporter {
      * A sync that takes this long is considered stalled. A busy disk may need several seconds, but a stalled one blocks
      * all writers, possibly indefinitely.
      */
-    public static final long DISK_STALL_SECONDS = 10;
+    public static final long DISK_STALL_SECONDS = DiskProbe.STALL_SECONDS;
 
     /** The maximum number of problems of one kind in a node's report. */
     public static final int MAX_REPORTED_PER_KIND = 32;
@@ -128,6 +129,11 @@ public final class HealthReporter {
                         : Optional.of("recovery has been running for more than " + SLOW_RECOVERY_SECONDS + " s"));
     }
 
+    /** A brief failure, such as a lost bookie, often affects all nodes, which must not leave the load balancer together. */
+    private static boolean hasLastingOutage(HostedPartition<?, ?> partition) {
+        return outageOf(partition).isPresent() && partition.unavailableTime().toSeconds() >= SLOW_RECOVERY_SECONDS;
+    }
+
     private static void addPartitionProblems(HostedPartition<?, ?> partition, List<Problem> problems) {
         outageOf(partition)
                 .ifPresent(reason ->
@@ -169,8 +175,7 @@ public final class HealthReporter {
         for (HostedPartition<?, ?> partition : host.partitions()) {
             HostedPartition.State state = partition.state();
             states.put(partition.name(), state.name().toLowerCase(Locale.ROOT));
-            healthy &= state == HostedPartition.State.SERVING
-                    || (toleratesTakeovers && outageOf(partition).isEmpty());
+            healthy &= state == HostedPartition.State.SERVING || (toleratesTakeovers && !hasLastingOutage(partition));
             String problem = partition.sample().checkpointProblem();
             if (!problem.isEmpty()) {
                 problems.put(partition.name(), problem);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
+import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.verticles.cluster.ReportedProblem;
 import java.util.Locale;
 
@@ -34,12 +35,28 @@ public record Problem(Kind kind, String subject, String message) {
                 "keep the node running until it has stored new checkpoints, and check the storage"),
 
         // The log
-        DISK_FAILING(true, 1, "The journal disk is full or unresponsive", "free up disk space, or repair the disk"),
+        DISK_FAILING(true, 1, "A server's disk is full or unresponsive", "free up disk space, or repair the disk"),
         BOOKIE_MISSING(
                 false,
                 1,
                 "A bookie that holds ledgers is not running",
                 "start the bookie, even with an empty disk; otherwise its ledgers are re-replicated to a spare bookie"),
+        BOOKIE_SLOW(
+                false,
+                1,
+                "A bookie is much slower than the others",
+                "check the disk, CPU and network of its machine; nodes avoid the bookie if a spare exists"),
+        BOOKIE_UNRESPONSIVE(
+                false,
+                1,
+                "A registered bookie does not respond",
+                "check the process, disk and network of its machine; stop a hung bookie, so that its ledgers are re-replicated"),
+        BOOKIE_AWAITED(true, 1, "Partitions cannot recover without a missing bookie", ReplicationReport.AWAITED_REMEDY),
+        BOOKIES_UNREACHABLE(
+                true,
+                1,
+                "A node cannot write to enough bookies",
+                "check the bookies and the node's network; its partitions move to nodes that are not affected"),
         BOOKIE_READ_ONLY(false, 1, "A bookie is read-only", "free up disk space on the bookie, or expand its disk"),
         TOO_FEW_BOOKIES(
                 true,

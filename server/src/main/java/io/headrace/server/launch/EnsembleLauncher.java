@@ -10,12 +10,14 @@ import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.health.BookieHealthServer;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import io.headrace.server.storage.DataDirectory;
 import io.vertx.core.json.JsonObject;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Optional;
@@ -47,11 +49,30 @@ public final class EnsembleLauncher {
                 advertised,
                 port,
                 ClusterSecurity.ofServer(settings),
-                settings.get(Settings.BOOKIE_TIMEOUT));
+                settings.get(Settings.BOOKIE_TIMEOUT),
+                settings.get(Settings.ZONE));
         return Server.start(started -> {
-            started.add("bookie", BookieMember.start(options, EnsembleLauncher::halt), BookieMember::close);
-            return new JsonObject().put("bookie", new Endpoint(advertised, port).toString());
+            BookieMember bookie =
+                    started.add("bookie", BookieMember.start(options, EnsembleLauncher::halt), BookieMember::close);
+            BookieHealthServer health =
+                    started.add("health", new BookieHealthServer(bookie::report), BookieHealthServer::stop);
+            return new JsonObject()
+                    .put("bookie", new Endpoint(advertised, port).toString())
+                    .put("http", new Endpoint(advertised, listen(health, options, settings)).toString());
         });
+    }
+
+    /** Several bookies can share a machine, and must keep starting with only different values of {@code --port}. */
+    private static int listen(BookieHealthServer health, BookieOptions options, Settings settings)
+            throws InterruptedException {
+        try {
+            return health.listen(options.host(), settings.get(Settings.BOOKIE_HTTP_PORT), options.certificate());
+        } catch (StartException e) {
+            if (!settings.isDefault(Settings.BOOKIE_HTTP_PORT) || !(e.getCause() instanceof BindException)) {
+                throw e;
+            }
+            return health.listen(options.host(), 0, options.certificate());
+        }
     }
 
     /**

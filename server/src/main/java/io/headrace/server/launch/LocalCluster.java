@@ -131,7 +131,15 @@ final class LocalCluster {
         awaitReady(ensemble.get(0));
         List<Member> bookies = addGroup("bookies");
         for (int i = 1; i <= MEMBERS; i++) {
-            bookies.add(launch("bookie-" + i, "bookie", "--port", freePort(), "--zookeeper", zooKeeper));
+            bookies.add(launch(
+                    "bookie-" + i,
+                    "bookie",
+                    "--port",
+                    freePort(),
+                    "--bookie-http-port",
+                    "0",
+                    "--zookeeper",
+                    zooKeeper));
         }
         for (Member bookie : bookies) {
             awaitReady(bookie);

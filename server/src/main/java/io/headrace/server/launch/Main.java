@@ -6,11 +6,14 @@ import io.headrace.server.cli.CommandRunner;
 import io.headrace.server.cli.text.Console;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.security.Security;
 import java.util.List;
 import java.util.Map;
 
 /** The entry point for all commands. */
 public final class Main {
+    private static final String DNS_CACHE_SECONDS = "3";
+
     private static final List<Class<?>> SERVER_COMMANDS = List.of(
             ServiceCommands.Standalone.class,
             ServiceCommands.Node.class,
@@ -35,6 +38,9 @@ public final class Main {
     }
 
     public static void main(String[] arguments) {
+        // A replaced machine keeps its name. By default, the JDK would use the previous address for another 30 s.
+        Security.setProperty("networkaddress.cache.ttl", DNS_CACHE_SECONDS);
+        Security.setProperty("networkaddress.cache.negative.ttl", DNS_CACHE_SECONDS);
         Console console = Console.takeOverStandardStreams();
         Thread.setDefaultUncaughtExceptionHandler(
                 (thread, cause) -> FatalErrorHandler.handle("thread " + thread.getName(), cause));

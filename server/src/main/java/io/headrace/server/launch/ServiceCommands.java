@@ -73,6 +73,8 @@ final class ServiceCommands {
                     Settings.CLUSTER_TRUST,
                     Settings.ZOOKEEPER,
                     Settings.BOOKIE_TIMEOUT,
+                    Settings.BOOKIE_HTTP_PORT,
+                    Settings.ZONE,
                     Settings.LOG_LEVEL,
                     Settings.LOG_FORMAT));
         }

@@ -9,6 +9,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
+import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.Await;
@@ -21,6 +22,7 @@ import io.headrace.server.health.BookieHealth;
 import io.headrace.server.health.ClusterMonitor;
 import io.headrace.server.health.ClusterProblems;
 import io.headrace.server.health.HealthReporter;
+import io.headrace.server.health.NodeConditionMonitor;
 import io.headrace.server.integrity.CheckpointVerificationService;
 import io.headrace.server.integrity.ChunkVerificationClient;
 import io.headrace.server.integrity.IntegrityRoutes;
@@ -57,7 +59,6 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.host.HostOptions;
-import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.host.VertxLoop;
@@ -77,7 +78,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,8 +93,8 @@ public final class ClusterNode {
     private static final int BACKPRESSURE_CHECK_MILLIS = 50;
     private static final int PARTITION_CHECK_MILLIS = 1_000;
 
-    /** ZooKeeper expires a session up to one of its ticks late, and the expiry then has to reach this node. */
-    private static final long SESSION_EXPIRY_MARGIN_MILLIS = 3_000;
+    /** If the lost machine also led ZooKeeper, the session timeout starts again after the election. */
+    private static final long SESSION_EXPIRY_MARGIN_MILLIS = 7_000;
 
     /** Maximum number of concurrent handovers per node. */
     private static final int MAX_CONCURRENT_HANDOVERS = 2;
@@ -211,7 +211,10 @@ public final class ClusterNode {
         all.state.addListener(keeper);
         all.state.addListener(startBalancer(vertx, self.node(), registry, partitions, host));
         registry.listen(all.state);
-        vertx.setPeriodic(PARTITION_CHECK_MILLIS, id -> keeper.checkDiskFailures(partitionsBlockedByDisk(host)));
+        DiskProbe disk = started.add("disk probe", DiskProbe.start(data), DiskProbe::close);
+        NodeConditionMonitor condition = new NodeConditionMonitor(
+                self.node(), host, logs.prober(), disk, tier2.claim().orElseThrow(), checkpoints);
+        scheduleConditionCheck(vertx, keeper, condition);
 
         WireNode wire = listeners.createWireNode(all.segments);
         wire.setTransitPolicy(
@@ -227,6 +230,8 @@ public final class ClusterNode {
         BookieHealth bookies =
                 new BookieHealth(logs, settings.get(Settings.BOOKIES).ensemble());
         health.addSource(bookies::problems);
+        health.addSource(condition::problems);
+        metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);
         metrics.addHealth(health);
         metrics.addPartitions(host);
@@ -484,11 +489,9 @@ public final class ClusterNode {
             }
 
             @Override
-            public void abandon(String partition, Runnable closed) {
+            public void abandon(String partition, String reason, Runnable closed) {
                 LOG.info("Abandoning partition {}", partition);
-                partitions
-                        .abandon(partition, "this node has lost its ZooKeeper session")
-                        .onComplete(done -> closed.run());
+                partitions.abandon(partition, reason).onComplete(done -> closed.run());
             }
 
             @Override
@@ -500,14 +503,13 @@ public final class ClusterNode {
                 nodeId, partitions.namesByRole(), registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
     }
 
-    /**
-     * Returns the partitions that cannot be opened because of the local disk. Another node may be able to open them.
-     */
-    private static Set<String> partitionsBlockedByDisk(PartitionHost host) {
-        return host.partitions().stream()
-                .filter(HostedPartition::hasLocalDiskFailure)
-                .<String>map(HostedPartition::name)
-                .collect(Collectors.toSet());
+    /** Avoids a periodic timer, which would run all missed checks at once after a pause. */
+    private static void scheduleConditionCheck(
+            Vertx vertx, PartitionOwnershipManager keeper, NodeConditionMonitor monitor) {
+        vertx.setTimer(PARTITION_CHECK_MILLIS, id -> {
+            scheduleConditionCheck(vertx, keeper, monitor);
+            keeper.check(monitor.condition());
+        });
     }
 
     private static int[] slotTable(List<Integer> slots) {

@@ -323,6 +323,8 @@ final class TestCluster implements AutoCloseable {
     private List<String> bookie(TestMember bookie) {
         return List.of(
                 "bookie",
+                "--bookie-http-port",
+                "0",
                 "--data",
                 data(bookie),
                 "--zookeeper",

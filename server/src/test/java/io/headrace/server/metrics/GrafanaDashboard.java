@@ -77,6 +77,13 @@ public final class GrafanaDashboard {
                                     "s",
                                     new Line(quantile(0.5, Metric.LOG_APPEND_SECONDS), "median " + NODE),
                                     new Line(quantile(0.99, Metric.LOG_APPEND_SECONDS), "p99 " + NODE)),
+                            new Panel(
+                                    "Bookie latency",
+                                    "s",
+                                    new Line(
+                                            "max by (address) (" + value(Metric.BOOKIE_PROBE_SECONDS) + ")",
+                                            "{{address}}")),
+                            new Panel("Disk latency", "s", new Line(value(Metric.DISK_SYNC_SECONDS))),
                             new Panel("Log throughput", "Bps", new Line(rate(Metric.LOG_APPENDED_BYTES))),
                             new Panel("Frames in flight", "short", new Line(sum(Metric.LOG_PENDING_FRAMES))),
                             new Panel("Serving partitions", "short", new Line(sum(Metric.PARTITION_SERVING))),

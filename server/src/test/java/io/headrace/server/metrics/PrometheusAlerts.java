@@ -55,6 +55,12 @@ public final class PrometheusAlerts {
                     true,
                     "The p99 log append latency exceeds 500 ms; check the bookie disks"),
             new Rule(
+                    "HeadraceBookieSuspect",
+                    "max by (bookie, address) (" + value(Metric.BOOKIE_SUSPECT) + ") > 0",
+                    "1m",
+                    false,
+                    "The bookie at {{ $labels.address }} is slow or unresponsive; check that machine"),
+            new Rule(
                     "HeadraceReaderLagHigh",
                     value(Metric.READER_GROUP_LAG_SECONDS) + " > 900",
                     "5m",

@@ -41,10 +41,11 @@ public interface ClusterRegistry {
     void register(NodeInfo node);
 
     /**
-     * Publishes the partitions that this node rejects, leaving the rest of its registration unchanged. The update may
+     * Publishes {@link NodeInfo#rejected} and {@link NodeInfo#faults}, leaving the rest of the registration unchanged.
+     * The update may
      * fail, so callers must repeat it periodically.
      */
-    void reject(Set<String> partitions);
+    void reject(Set<String> partitions, Set<String> faults);
 
     /**
      * Claims a partition if it has no owner.

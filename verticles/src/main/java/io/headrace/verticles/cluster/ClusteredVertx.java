@@ -63,6 +63,9 @@ public final class ClusteredVertx {
     private static final int PING_INTERVAL_MILLIS = 2_000;
     private static final int PING_TIMEOUT_MILLIS = 3_000;
 
+    /** Only the connecting side pings, so the accepting side needs a timeout. Applications ping every 20 s by default. */
+    private static final int READ_IDLE_SECONDS = 60;
+
     private ClusteredVertx() {}
 
     /**
@@ -96,6 +99,7 @@ public final class ClusteredVertx {
                 .setClusterPublicHost(advertised.host())
                 // Drop the connection to an unresponsive node at about the time its session expires, then reconnect.
                 .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
+                .setReadIdleTimeout(READ_IDLE_SECONDS)
                 .setClusterPingInterval(PING_INTERVAL_MILLIS)
                 .setClusterPingReplyInterval(PING_TIMEOUT_MILLIS);
         if (advertised.port() != 0) {

@@ -12,8 +12,11 @@ public record FeatureLevel(int number) {
     /** The formats of version 0.3.0, whose nodes register no level. */
     public static final FeatureLevel BASELINE = new FeatureLevel(1);
 
+    /** The node registers its {@link NodeInfo#faults}, so their absence means that it is healthy. */
+    public static final FeatureLevel NODE_FAULTS = new FeatureLevel(2);
+
     /** The highest level that this version understands. */
-    public static final FeatureLevel LATEST = BASELINE;
+    public static final FeatureLevel LATEST = NODE_FAULTS;
 
     /** Returns whether this level includes the formats of {@code required}. */
     public boolean supports(FeatureLevel required) {

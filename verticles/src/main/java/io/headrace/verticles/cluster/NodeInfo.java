@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The registration that a live node publishes.
@@ -22,8 +23,8 @@ import java.util.Set;
  * @param bus the advertised event bus endpoint; port 0 if unknown
  * @param roles the roles of the node
  * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
- * @param rejected the partitions that the node cannot open because of a local disk failure, to be assigned to other
- *     nodes
+ * @param rejected the partitions that the node cannot open or serve, to be assigned to other nodes
+ * @param faults the {@linkplain NodeFault#label labels} of the resources that the node cannot use
  * @param hazelcast the advertised Hazelcast endpoint, or empty if the node does not use Hazelcast
  * @param featureLevel the highest level that the node understands
  */
@@ -36,6 +37,7 @@ public record NodeInfo(
         Set<Role> roles,
         int weight,
         Set<String> rejected,
+        Set<String> faults,
         Optional<Endpoint> hazelcast,
         FeatureLevel featureLevel) {
     private static final int FORMAT = 1;
@@ -50,27 +52,46 @@ public record NodeInfo(
         }
         roles = Set.copyOf(roles);
         rejected = Set.copyOf(rejected);
+        faults = Set.copyOf(faults);
     }
 
     /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
     public NodeInfo(
             String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
-        this(id, store, controller, http, bus, roles, weight, Set.of(), Optional.empty(), FeatureLevel.LATEST);
+        this(
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                roles,
+                weight,
+                Set.of(),
+                Set.of(),
+                Optional.empty(),
+                FeatureLevel.LATEST);
     }
 
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
-        return new NodeInfo(id, store, controller, http, bus, roles, newWeight, rejected, hazelcast, featureLevel);
+        return new NodeInfo(
+                id, store, controller, http, bus, roles, newWeight, rejected, faults, hazelcast, featureLevel);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, partitions, hazelcast, featureLevel);
+        return new NodeInfo(
+                id, store, controller, http, bus, roles, weight, partitions, faults, hazelcast, featureLevel);
+    }
+
+    /** Returns a copy with exactly the given faults. */
+    public NodeInfo withFaults(Set<String> labels) {
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, labels, hazelcast, featureLevel);
     }
 
     /** Returns a copy with the given Hazelcast endpoint. */
     public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
-        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, endpoint, featureLevel);
+        return new NodeInfo(id, store, controller, http, bus, roles, weight, rejected, faults, endpoint, featureLevel);
     }
 
     /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
@@ -89,6 +110,9 @@ public record NodeInfo(
                 .put("weight", weight)
                 .put("refused", new JsonArray(rejected.stream().sorted().toList()));
         hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
+        if (!faults.isEmpty()) {
+            json.put("faults", new JsonArray(faults.stream().sorted().toList()));
+        }
         // Without the flag, 0.3.0 nodes would ignore the stored assignment.
         return json.put("assignment", true).put("level", featureLevel.number());
     }
@@ -123,6 +147,9 @@ public record NodeInfo(
                     roles,
                     json.getInteger("weight"),
                     rejected,
+                    json.getJsonArray("faults", new JsonArray()).stream()
+                            .map(String.class::cast)
+                            .collect(Collectors.toSet()),
                     Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse),
                     new FeatureLevel(json.getInteger("level", FeatureLevel.BASELINE.number())));
         } catch (ClassCastException | NullPointerException e) {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * <p>A partition that cannot be opened because of a local disk failure is rejected, which reassigns it to another node.
  * This node retries it only after a restart, or after no other node has been able to open it for several minutes.
  *
+ * <p>A node with a {@link NodeFault} rejects the partitions that it does not have. Once the {@link EvacuationPolicy} finds
+ * that the fault is not shared, it rejects the others too, and drops them without a checkpoint, which it could not store.
+ *
  * <p>Confined to one event loop; calls and callbacks are dispatched to that loop.
  */
 public final class PartitionOwnershipManager implements ClusterRegistry.Listener {
@@ -33,7 +37,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     /** Backoff before a failed handover is retried. The partition keeps serving during this time. */
     private static final long HANDOVER_BACKOFF_MILLIS = 10_000;
 
-    /** Number of {@link #checkDiskFailures} calls after which this node retries a rejected partition that no other node can open. */
+    /** Number of {@link #check} calls after which this node retries a rejected partition that no other node can open. */
     private static final int CHECKS_BEFORE_RETRY = 300;
 
     /** Opens and closes partitions. Called on the manager's event loop. */
@@ -58,7 +62,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         void close(String partition, Runnable closed);
 
         /** Like {@link #close}, but does not wait. In-flight operations are lost, as in a crash. */
-        void abandon(String partition, Runnable closed);
+        void abandon(String partition, String reason, Runnable closed);
 
         /** Schedules a task on the manager's event loop. */
         void schedule(long millis, Runnable task);
@@ -99,6 +103,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     private final Lifecycle lifecycle;
     private final Loop loop;
     private final int maxConcurrentMoves;
+    private final EvacuationPolicy evacuation;
 
     private final Map<String, Ownership> owned = new TreeMap<>();
 
@@ -127,6 +132,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             Loop loop,
             int maxConcurrentMoves) {
         this.nodeId = nodeId;
+        this.evacuation = new EvacuationPolicy(nodeId);
         this.partitionsByRole = Map.copyOf(partitionsByRole);
         this.registry = registry;
         this.lifecycle = lifecycle;
@@ -156,8 +162,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             view = ClusterView.EMPTY;
             Map.copyOf(owned).forEach((partition, ownership) -> {
                 if (ownership.isOpen()) {
-                    ownership.state = State.CLOSING;
-                    lifecycle.abandon(partition, () -> loop.execute(() -> release(partition, ownership, () -> {})));
+                    abandon(partition, ownership, "this node has lost its ZooKeeper session");
                 }
             });
         });
@@ -174,15 +179,11 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         });
     }
 
-    /**
-     * Rejects partitions that this node cannot open. Must be called once per second, from any thread.
-     *
-     * @param failing the local partitions that failed to open because of a local disk failure
-     */
-    public void checkDiskFailures(Set<String> failing) {
+    /** Rejects the partitions that this node cannot serve. Must be called once per second, from any thread. */
+    public void check(NodeCondition condition) {
         loop.execute(() -> {
             rejected.replaceAll(this::remainingChecks);
-            failing.forEach(partition -> {
+            condition.blocked().forEach(partition -> {
                 if (rejected.put(partition, CHECKS_BEFORE_RETRY) == null) {
                     LOG.warn(
                             "Cannot open partition {} because of a local disk failure; reassigning it"
@@ -191,8 +192,38 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
                 }
             });
             rejected.values().removeIf(checks -> checks <= 0);
-            registry.reject(Set.copyOf(rejected.keySet()));
+            updateEvacuation(condition.faults());
+            registry.reject(
+                    partitionsByRole.values().stream()
+                            .flatMap(List::stream)
+                            .filter(partition -> !accepts(partition, condition))
+                            .collect(Collectors.toSet()),
+                    evacuation.reportedFaults().stream().map(NodeFault::label).collect(Collectors.toSet()));
         });
+    }
+
+    private void updateEvacuation(Set<NodeFault> faults) {
+        boolean wasEvacuating = evacuation.isEvacuating();
+        evacuation.update(faults, view);
+        if (evacuation.isEvacuating() && !wasEvacuating) {
+            LOG.warn(
+                    "Moving all partitions to other nodes, because this node {}",
+                    faults.stream().sorted().map(NodeFault::description).collect(Collectors.joining(" and ")));
+            reconcile();
+        } else if (wasEvacuating && !evacuation.isEvacuating()) {
+            LOG.info("This node accepts partitions again");
+        }
+    }
+
+    private boolean accepts(String partition, NodeCondition condition) {
+        if (evacuation.isEvacuating() || rejected.containsKey(partition)) {
+            return false;
+        }
+        // After lost sessions during a storage outage, each partition returns to the only node that can open it.
+        return condition.faults().stream()
+                .allMatch(fault -> fault == NodeFault.STORAGE
+                        ? condition.localState().contains(partition)
+                        : owned.containsKey(partition));
     }
 
     /**
@@ -243,6 +274,8 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             if (!shuttingDown && nodeId.equals(target) && !view.owners().containsKey(partition)) {
                 claim(partition);
             }
+        } else if (ownership.isOpen() && evacuation.isEvacuating() && target != null && !target.equals(nodeId)) {
+            abandon(partition, ownership, "this node cannot serve partitions");
         } else if (ownership.state == State.OPEN
                 && (shuttingDown || (!ownership.handoverFailed && shouldMove(target)))) {
             handOver(partition, ownership);
@@ -319,6 +352,11 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     private void close(String partition, Ownership ownership, Runnable callback) {
         ownership.state = State.CLOSING;
         lifecycle.close(partition, () -> loop.execute(() -> release(partition, ownership, callback)));
+    }
+
+    private void abandon(String partition, Ownership ownership, String reason) {
+        ownership.state = State.CLOSING;
+        lifecycle.abandon(partition, reason, () -> loop.execute(() -> release(partition, ownership, () -> {})));
     }
 
     private void release(String partition, Ownership ownership, Runnable callback) {

@@ -26,12 +26,11 @@
  *       partition stays on its node for as long as that node runs, because the next owner could not read its state
  *       either. If only the local disk fails, the partition moves without a checkpoint.
  *   <li><b>Local disk failures</b> can prevent a node from opening a partition. The node then marks the partition as
- *       rejected in ZooKeeper, and placement reassigns it without moving any other partition. A serving partition is
- *       never rejected: if all disks fill up at the same rate, moving partitions would turn a partial outage into a
+ *       rejected in ZooKeeper, and placement reassigns it without moving any other partition. A serving partition is not rejected for a full disk: if all disks fill up at the same rate, moving partitions would turn a partial outage into a
  *       total one. A partition that all nodes reject is retried on its preferred node, and every few minutes on other
  *       nodes.
- *   <li><b>Bookies</b>: a node that cannot write to the bookies does not start, so it takes no partitions from other
- *       nodes.
+ *   <li><b>Faulty nodes</b>: a node that cannot write to the bookies, its disk or long-term storage registers a {@link NodeFault}
+ *       and receives no partitions. If another node stays healthy, it also gives up its own ({@code EvacuationPolicy}).
  *   <li><b>Clients</b> can query any controller for the owner of a segment. A segment store rejects requests for
  *       segments that it does not own. A controller whose node has lost its session does not respond, and clients fail
  *       over to another controller.

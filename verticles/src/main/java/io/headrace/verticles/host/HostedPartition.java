@@ -79,6 +79,7 @@ public final class HostedPartition<C, R> {
     private volatile @Nullable Throwable failure;
     private volatile boolean diskFailed;
     private volatile long openedNanos = System.nanoTime();
+    private volatile long unavailableSinceNanos = System.nanoTime();
     private volatile Usage usage = new Usage(0, 0);
     private long commandBytes;
     private long recoveryNanos;
@@ -139,6 +140,11 @@ public final class HostedPartition<C, R> {
     /** Returns the duration of the current attempt to open the partition, or zero if it is not opening. Thread-safe. */
     public Duration openingTime() {
         return state == State.OPENING ? Duration.ofNanos(System.nanoTime() - openedNanos) : Duration.ZERO;
+    }
+
+    /** Returns the time since the partition last served or was assigned to this process, or zero if it is not opening. Thread-safe. */
+    public Duration unavailableTime() {
+        return state == State.OPENING ? Duration.ofNanos(System.nanoTime() - unavailableSinceNanos) : Duration.ZERO;
     }
 
     /**
@@ -337,6 +343,9 @@ public final class HostedPartition<C, R> {
                 failure = cause;
                 if (state == State.SERVING && System.nanoTime() - openedNanos - recoveryNanos >= stableNanos) {
                     backoff.reset();
+                }
+                if (state == State.SERVING) {
+                    unavailableSinceNanos = System.nanoTime();
                 }
                 diskFailed = state == State.OPENING
                         && cause instanceof LogException failure

@@ -1,8 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.vertx;
 
+import io.headrace.platform.TcpKeepAlive;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.vertx.core.Future;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
@@ -39,6 +42,13 @@ public final class Sockets {
                 .unsafe()
                 .outboundBuffer();
         return writes == null ? 0 : writes.currentProgress();
+    }
+
+    /** Applies {@link TcpKeepAlive#OPTIONS}. */
+    public static void shortenKeepAlive(NetSocket socket) {
+        ChannelConfig config =
+                ((NetSocketInternal) socket).channelHandlerContext().channel().config();
+        TcpKeepAlive.OPTIONS.forEach((option, value) -> config.setOption(NioChannelOption.of(option), value));
     }
 
     /** Closes the socket immediately, without waiting for pending writes. */

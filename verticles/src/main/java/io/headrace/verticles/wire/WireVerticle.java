@@ -58,6 +58,7 @@ public final class WireVerticle extends VerticleBase {
             Sockets.abort(socket);
             return;
         }
+        Sockets.shortenKeepAlive(socket);
         WireConnection connection = new WireConnection(node, context, socket, this::onClosed);
         connections.add(connection);
         connection.start();

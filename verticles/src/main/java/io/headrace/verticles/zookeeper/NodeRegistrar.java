@@ -116,20 +116,27 @@ final class NodeRegistrar {
      * Publishes the partitions that this node rejects. Failures are ignored, because the caller repeats the call
      * periodically.
      */
-    void reject(Set<String> partitions) {
+    void reject(Set<String> partitions, Set<String> faults) {
         NodeInfo localNode = registry.localNode();
         if (localNode != null
                 && !session.isClosed()
-                && (isIncomplete || !localNode.rejected().equals(partitions))) {
-            view.read(RegistryPaths.node(localNode.id()), stat -> reject(partitions, stat), code -> {});
+                && (isIncomplete
+                        || !localNode.rejected().equals(partitions)
+                        || !localNode.faults().equals(faults))) {
+            view.read(RegistryPaths.node(localNode.id()), stat -> reject(partitions, faults, stat), code -> {});
         }
     }
 
     /** Writes only if the znode version is unchanged, because an operator may be changing the weight concurrently. */
-    private void reject(Set<String> partitions, Stat stat) {
+    private void reject(Set<String> partitions, Set<String> faults, Stat stat) {
         NodeInfo localNode = registry.localNode();
         if (localNode != null && session.owns(stat)) {
-            byte[] data = localNode.withRejected(partitions).toJson().toBuffer().getBytes();
+            byte[] data = localNode
+                    .withRejected(partitions)
+                    .withFaults(faults)
+                    .toJson()
+                    .toBuffer()
+                    .getBytes();
             client.setData(
                     RegistryPaths.node(localNode.id()),
                     data,
@@ -142,12 +149,13 @@ final class NodeRegistrar {
     /**
      * Adopts the weight and rejections in this node's registration as read from ZooKeeper, so that they carry over to the
      * next session. An older version that changes the weight drops the fields that it does not know; the next call of
-     * {@link #reject(Set)} restores them.
+     * {@link #reject(Set, Set)} restores them.
      */
     void onRead(NodeInfo stored) {
         NodeInfo localNode = Objects.requireNonNull(registry.localNode())
                 .withWeight(stored.weight())
-                .withRejected(stored.rejected());
+                .withRejected(stored.rejected())
+                .withFaults(stored.faults());
         isIncomplete = !localNode.equals(stored);
         registry.updateLocalNode(localNode);
     }

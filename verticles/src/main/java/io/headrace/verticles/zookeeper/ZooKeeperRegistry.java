@@ -11,10 +11,13 @@ import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -27,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * dedicated thread, to which ZooKeeper client callbacks are dispatched.
  *
  * <p>A disconnected ZooKeeper client detects session expiry only after it reconnects. This class instead abandons a
- * session that has been disconnected for the session timeout. Otherwise readers could wait indefinitely on a stale
+ * session that has been disconnected for longer than its timeout. Otherwise readers could wait indefinitely on a stale
  * owner.
  */
 public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
@@ -41,6 +44,17 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     private final SessionFile file;
     private final ScheduledThreadPoolExecutor executor =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.factory("cluster"));
+
+    /** A hung disk must not block the registry thread, which has to release the partitions. Only the latest session matters. */
+    private final ExecutorService fileWriter = new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(1),
+            DaemonThreads.factory("session-file"),
+            new ThreadPoolExecutor.DiscardOldestPolicy());
+
     private final CompletableFuture<Void> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> replaced = new CompletableFuture<>();
 
@@ -107,8 +121,8 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     @Override
-    public void reject(Set<String> partitions) {
-        execute(() -> withCurrentSession(current -> current.registrar().reject(partitions)));
+    public void reject(Set<String> partitions, Set<String> faults) {
+        execute(() -> withCurrentSession(current -> current.registrar().reject(partitions, faults)));
     }
 
     @Override
@@ -161,9 +175,11 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
             closed = true;
             withCurrentSession(RegistrySession::shutdown);
             executor.shutdown();
+            fileWriter.shutdown();
         });
         try {
-            if (!executor.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)) {
+            if (!executor.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)
+                    || !fileWriter.awaitTermination(sessionMillis, TimeUnit.MILLISECONDS)) {
                 LOG.debug("Timed out closing the ZooKeeper session; leaving it to expire");
             }
         } catch (InterruptedException e) {
@@ -249,7 +265,7 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     void onConnected(RegistrySession source, long id, byte[] password) {
         if (source == session) {
             ownSessions.add(id);
-            file.write(id, password);
+            fileWriter.execute(() -> file.write(id, password));
         }
     }
 

@@ -16,8 +16,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Simulates several nodes with an in-memory registry. Each event is one step, and the seed determines the order of
@@ -166,6 +169,54 @@ final class PartitionOwnershipManagerTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(NodeFault.class)
+    void evacuatesFaultyNodeWithoutCheckpointsAndReturnsItsPartitions(NodeFault fault) {
+        ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(1);
+        Map<String, Session> before = Map.copyOf(cluster.owners);
+        Member a = cluster.members.get("a");
+        a.failures = Integer.MAX_VALUE;
+
+        for (int wait : List.of(EvacuationPolicy.INITIAL_WAIT_SECONDS, 2 * EvacuationPolicy.INITIAL_WAIT_SECONDS)) {
+            cluster.runWithFault(fault.graceSeconds(), fault, "a");
+            assertThat(cluster.owners).isEqualTo(before);
+            cluster.runWithFault(1, fault, "a");
+            cluster.runWithFault(wait, fault);
+            assertThat(a.open).isEmpty();
+            assertThat(cluster.owners).hasSameSizeAs(before);
+            cluster.runWithFault(1, fault);
+            assertThat(cluster.owners).isEqualTo(before);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeFault.class)
+    void movesNothingIfNodesDetectSharedFaultAtDifferentTimes(NodeFault fault) {
+        ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(1);
+        Map<String, Session> before = Map.copyOf(cluster.owners);
+
+        for (String faulty : List.of("a", "a b c", "a b c", "b c", "")) {
+            cluster.runWithFault(fault.graceSeconds() - 1, fault, faulty.split(" ", -1));
+            assertThat(cluster.owners).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void returnsPartitionsToTheirLocalStateDuringStorageOutage() {
+        for (int seed = 0; seed < 20; seed++) {
+            ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(seed);
+            Map<Member, Set<String>> local = new HashMap<>();
+            cluster.members.values().forEach(member -> local.put(member, Set.copyOf(member.open.keySet())));
+
+            cluster.members.values().forEach(cluster::expire);
+            cluster.run();
+            local.forEach((member, state) ->
+                    member.manager.check(new NodeCondition(Set.of(NodeFault.STORAGE), Set.of(), state)));
+            cluster.run();
+            local.forEach((member, state) -> assertThat(member.open.keySet()).isEqualTo(state));
+        }
+    }
+
     /** The simulated nodes, registry and in-flight messages. */
     private static final class ClusterSimulation {
         static final int MOVES = 2;
@@ -189,6 +240,20 @@ final class PartitionOwnershipManagerTest {
         ClusterSimulation(int seed, List<String> segments, List<String> streams) {
             partitions = Map.of(Role.STORE, segments, Role.CONTROLLER, streams);
             random = new Random(seed);
+        }
+
+        static ClusterSimulation ofThreeNodes(int seed) {
+            ClusterSimulation cluster = new ClusterSimulation(seed);
+            List.of("a", "b", "c").forEach(cluster::startNode);
+            cluster.settle();
+            return cluster;
+        }
+
+        void runWithFault(int seconds, NodeFault fault, String... faulty) {
+            for (int second = 0; second < seconds; second++) {
+                members.forEach((id, member) -> member.check(List.of(faulty).contains(id) ? Set.of(fault) : Set.of()));
+                run();
+            }
         }
 
         Member startNode(String id) {
@@ -282,13 +347,16 @@ final class PartitionOwnershipManagerTest {
                 case 4 -> all.forEach(member -> member.failures = random.nextInt(4));
                 case 5 -> all.forEach(member -> member.checkDiskFailures(random));
                 case 6, 7, 8 -> balance();
+                case 9, 10 ->
+                    all.stream().filter(member -> random.nextInt(3) == 0).forEach(member -> IntStream.range(0, 8)
+                            .forEach(second -> member.check(Set.of(NodeFault.BOOKIES))));
                 default -> {}
             }
         }
 
         /** Reports disk failures on a node and runs the simulation until it is idle. */
         void checkDiskFailures(Member member, Set<String> failing) {
-            member.manager.checkDiskFailures(failing);
+            member.manager.check(new NodeCondition(Set.of(), failing, Set.of()));
             run();
         }
 
@@ -402,10 +470,14 @@ final class PartitionOwnershipManagerTest {
             }
         }
 
+        void check(Set<NodeFault> faults) {
+            manager.check(new NodeCondition(faults, Set.of(), Set.copyOf(open.keySet())));
+        }
+
         void checkDiskFailures(Random random) {
             Set<String> failing = new TreeSet<>(open.keySet());
             failing.removeIf(partition -> random.nextInt(3) > 0);
-            manager.checkDiskFailures(failing);
+            manager.check(new NodeCondition(Set.of(), failing, Set.of()));
         }
 
         @Override
@@ -449,7 +521,7 @@ final class PartitionOwnershipManagerTest {
         }
 
         @Override
-        public void abandon(String partition, Runnable closed) {
+        public void abandon(String partition, String reason, Runnable closed) {
             open.remove(partition);
             post(closed);
         }
@@ -466,10 +538,11 @@ final class PartitionOwnershipManagerTest {
         public void register(NodeInfo node) {}
 
         @Override
-        public void reject(Set<String> partitions) {
+        public void reject(Set<String> partitions, Set<String> faults) {
             NodeInfo node = cluster.nodes.get(id);
-            if (node != null && !node.rejected().equals(partitions)) {
-                cluster.nodes.put(id, node.withRejected(partitions));
+            if (node != null
+                    && (!node.rejected().equals(partitions) || !node.faults().equals(faults))) {
+                cluster.nodes.put(id, node.withRejected(partitions).withFaults(faults));
                 cluster.publishView();
             }
         }

@@ -17,6 +17,7 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionAssignment;
 import io.headrace.verticles.host.PartitionRouter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -101,6 +102,22 @@ final class ZooKeeperRegistryTest {
     }
 
     @Test
+    void publishesFaultsWhileSessionFileIsBlocked() throws Exception {
+        // Opening a named pipe blocks like a hung disk.
+        Path pipe = directory.resolve("session-hung");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        // With several servers, the client uses the shorter timeouts.
+        ZooKeeperRegistry registry =
+                startRegistry(ensemble.connectString() + "," + ensemble.connectString(), "hung", listener);
+        registerBoth(registry, startRegistry("b", otherListener));
+
+        registry.reject(Set.of(), Set.of("disk"));
+        otherListener.await(view -> view.nodes().containsValue(node("a", 1).withFaults(Set.of("disk"))));
+        assertThat(Files.readAllLines(pipe)).hasSize(1);
+    }
+
+    @Test
     void storesAssignmentByCompareAndSetAndReplacesInvalidOne() throws Exception {
         ZooKeeperRegistry registry = startRegistry("a", listener);
         registerBoth(registry, startRegistry("b", otherListener));
@@ -128,7 +145,7 @@ final class ZooKeeperRegistryTest {
         listener.await(view -> view.nodes().size() == 2);
         overwrite(RegistryPaths.node("a"), node("a", 2).toJson().encode());
         listener.await(view -> view.nodes().containsValue(node("a", 2)));
-        registry.reject(Set.of());
+        registry.reject(Set.of(), Set.of());
         otherListener.await(view -> view.nodes().containsValue(newerNode("a", 2)));
     }
 
@@ -339,7 +356,7 @@ final class ZooKeeperRegistryTest {
         try (ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), SESSION_MILLIS)) {
             assertThat(admin.setWeight("a", 3)).isTrue();
         }
-        registry.reject(Set.of("segments-0"));
+        registry.reject(Set.of("segments-0"), Set.of());
         NodeInfo expected = node("a", 3).withRejected(Set.of("segments-0"));
         otherListener.await(view -> expected.equals(view.nodes().get("a")));
     }

@@ -8,6 +8,7 @@ import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
 import io.headrace.platform.DaemonThreads;
+import io.headrace.platform.TcpKeepAlive;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -62,6 +63,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private final BookKeeperMetadata metadata;
     private final BookieMonitor monitor;
     private final BookieSpaceMonitor space;
+    private final BookieProber prober;
+    private final LeaseRenewer leases;
     private final Set<BookKeeperPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
 
     /** Tracks pending ledger closes: one party per closing ledger, plus one for the store. */
@@ -78,6 +81,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         this.metadata = new BookKeeperMetadata(client);
         this.monitor = new BookieMonitor(metadata);
         this.space = new BookieSpaceMonitor(client, options.ensembleSize());
+        this.prober = new BookieProber(client, options.ensembleSize());
+        this.leases = new LeaseRenewer(session, options.sessionMillis());
         var unused =
                 background.scheduleWithFixedDelay(this::tick, WATCHDOG_MILLIS, WATCHDOG_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -128,7 +133,17 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
                     "partition name must consist of letters, digits and '-', got \"" + partition + "\"");
         }
         new BookKeeperLogOpener(
-                        new LogContext(partition, loop, options, nodes, ledgers, space, openLogs, pendingCloses),
+                        new LogContext(
+                                partition,
+                                loop,
+                                options,
+                                nodes,
+                                ledgers,
+                                space,
+                                prober,
+                                leases,
+                                openLogs,
+                                pendingCloses),
                         stillNeeded,
                         opened)
                 .start();
@@ -145,20 +160,22 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     /**
-     * Publishes the rack mapping for re-replication and starts updating {@link #replication} and {@link #space}. This
-     * method blocks.
+     * Publishes the rack mapping for re-replication and starts updating {@link #replication}, {@link #space} and
+     * {@link #prober}. Must be called before a log is opened. This method blocks.
      *
      * @throws LogException UNAVAILABLE if the rack mapping cannot be written to ZooKeeper
      */
     public void monitorBookies() throws InterruptedException {
         try {
             BookieRackMapping.publish(metadata, options.bookieRacks());
+            BookiePlacementPolicy.of(client).setZones(BookieRackMapping.readZones(metadata));
         } catch (KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
                     "failed to store the rack mapping in ZooKeeper: " + e.getMessage(),
                     e);
         }
+        prober.start();
         monitor.start();
         space.start(background);
     }
@@ -173,12 +190,18 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         return space;
     }
 
+    /** Returns the source of each bookie's latency and state. */
+    public BookieProber prober() {
+        return prober;
+    }
+
     /** Returns the append statistics for each open log. */
     public List<LogAppendStats> stats() {
         return openLogs.stream().map(BookKeeperPartitionLog::stats).toList();
     }
 
     private void tick() {
+        leases.renewIfDue();
         for (BookKeeperPartitionLog log : openLogs) {
             try {
                 log.tick();
@@ -205,6 +228,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     /** Disconnects from BookKeeper and ZooKeeper. Any logs that are still open will fail. */
     @Override
     public void close() {
+        prober.close();
         monitor.close();
         background.shutdownNow();
         try {
@@ -248,10 +272,15 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setAddEntryTimeout((int) Math.max(1, TimeUnit.MILLISECONDS.toSeconds(options.appendMillis()) / 3));
         conf.setReadEntryTimeout(10);
         conf.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
+        // A request timeout leaves the connection open. These options, which need epoll, cover clients without a
+        // BookieProber.
+        conf.setTcpUserTimeoutMillis((int) options.appendMillis());
+        conf.setTcpKeepIdle(TcpKeepAlive.IDLE_SECONDS);
+        conf.setTcpKeepIntvl(TcpKeepAlive.INTERVAL_SECONDS);
         conf.setClientAuthProviderFactoryClass(BookieIdentityCheck.class.getName());
-        if (!options.bookieRacks().isEmpty()) {
-            BookieRackMapping.configure(conf, options.bookieRacks());
-        }
+        BookieRackMapping.configure(conf, options.bookieRacks());
+        // Otherwise many reads would try a lost or slow bookie first.
+        conf.setReorderReadSequenceEnabled(true);
         options.certificate().ifPresent(certificate -> certificate.applyTo(conf));
         // With delayed ensemble changes, entries acknowledged before the change is recorded could be lost.
         conf.setDelayEnsembleChange(false);

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * non-empty ledger therefore proves that all earlier frames were acknowledged, which lets recovery distinguish a gap
  * (corruption) from an unacknowledged tail. If the next ledger cannot be created or ZooKeeper is unavailable, the log
  * keeps writing to the current ledger and retries later. Ledgers roll over by size and by age, so that a quiet log
- * also releases its space.
+ * also releases its space. They also roll over to leave a missing
+ * bookie or to span more racks, and after re-replication has closed them.
  *
  * <p><b>Deletion.</b> No ledger is deleted while a previous owner may hold an {@link OwnershipLease}, because bookies
  * forget that a deleted ledger was fenced.
@@ -51,6 +52,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     /** Below this size, the fixed cost of an entry in the client and the bookies exceeds the cost of its bytes. */
     private static final int MIN_PIPELINED_BYTES = 64 << 10;
+
+    /** Limits the rate of failed attempts to replace a ledger. */
+    private static final long REPLACE_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     // Set when the log is opened.
     private final LogContext context;
@@ -75,6 +79,14 @@ final class BookKeeperPartitionLog implements PartitionLog {
     /** Size of the current ledger at which a failed ledger creation is retried. */
     private long createAtBytes;
 
+    /** Whether the current ledger must roll over regardless of its size. */
+    private boolean isReplacing;
+
+    private long replaceAfterNanos = System.nanoTime();
+
+    /** The view that caused the last replacement. Another attempt with the same bookies would achieve nothing. */
+    private BookieView replacedFor = BookieView.UNKNOWN;
+
     // Deletion state.
     private boolean mayDelete;
 
@@ -90,11 +102,12 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.owned = owned;
         this.chain = chain;
         this.pending = new PendingAppends(context.partition(), nextFrame, System::nanoTime);
-        this.current = new OpenLedger(newLedger, nextFrame, this::scheduleCompletion);
+        this.current = new OpenLedger(context.ledgers(), newLedger, nextFrame, this::scheduleCompletion);
         this.reads = new LedgerFrameReader(context, chain, epoch());
 
         this.lease = new OwnershipLease(context, epoch(), this::onLeaseRenewed, () -> fail(fencedException()));
         this.mayDelete = lease.havePredecessorsExpired();
+        context.leases().add(lease);
     }
 
     @Override
@@ -225,27 +238,22 @@ final class BookKeeperPartitionLog implements PartitionLog {
             } else if (isDueByAge() && !rolling && !failing) {
                 rollIfFull();
             }
+            replaceLedgerIfNeeded();
             long oldest = pending.oldestNanos();
             if (oldest != 0 && isOverdue(oldest)) {
                 checkEpochAndFail("frame " + pending.firstFrame() + " of log " + name()
                         + " was not acknowledged within " + context.options().appendMillis() + " ms");
+            } else if (oldest != 0) {
+                // The shared renewal has no callback, so acknowledgements may still be waiting for the lease.
+                completeAppends();
             }
         });
     }
 
     private void onLeaseRenewed() {
-        if (closed) {
-            return;
+        if (!closed) {
+            completeAppends();
         }
-        completeAppends();
-        // An idle writer would not detect that its ledger was re-replicated, and would keep reading from the previous
-        // bookies.
-        long id = current.handle().getId();
-        context.ledgers().ifClosed(id, loop, () -> {
-            if (!closed && failure == null && current.handle().getId() == id) {
-                checkEpochAndFail("ledger " + id + " of log " + name() + " was closed for re-replication");
-            }
-        });
     }
 
     /** Returns the append statistics. Thread-safe. */
@@ -278,7 +286,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
             return;
         }
         if (!lease.isValid()) {
-            lease.renewIfDue();
+            lease.renew();
             return;
         }
         int code = current.failure();
@@ -302,13 +310,43 @@ final class BookKeeperPartitionLog implements PartitionLog {
 
     // ---- Rollover
 
+    private void replaceLedgerIfNeeded() {
+        // If a newer owner has closed the ledger, the lease finds out first, so no unused ledger is created.
+        if (rolling || failing || !lease.isWatched()) {
+            return;
+        }
+        if (current.isClosedEarly()) {
+            checkEpochAndFail(
+                    "ledger " + current.handle().getId() + " of log " + name() + " was closed for re-replication");
+            return;
+        }
+        BookieView bookies = context.bookies().view();
+        if (next != null && !isReplacing && bookies.canWrite() && bookies.isMissingBookieOf(next.getLedgerMetadata())) {
+            // Re-replication would close it before its first use.
+            discardNextLedger();
+        }
+        if (!isReplacing
+                && System.nanoTime() - replaceAfterNanos >= 0
+                && (current.isClosedExternally()
+                        || (!bookies.equals(replacedFor)
+                                && bookies.canImprove(current.handle().getLedgerMetadata())))) {
+            isReplacing = true;
+            replacedFor = bookies;
+            discardNextLedger();
+        }
+        if (isReplacing) {
+            rollIfFull();
+        }
+    }
+
     private void rollIfFull() {
         LedgerHandle ready = next;
         if (ready == null) {
-            if (!creating && current.bytes() >= Math.max(createAtBytes, rollBytes() / 2)) {
+            if (!creating && (isReplacing || current.bytes() >= Math.max(createAtBytes, rollBytes() / 2))) {
                 createNextLedger();
             }
-        } else if (current.bytes() >= rollBytes() && context.nodes().isConnected()) {
+        } else if ((isReplacing || current.bytes() >= rollBytes())
+                && context.nodes().isConnected()) {
             rolling = true;
             nextInDescriptor = false;
             LedgerRef ref = new LedgerRef(ready.getId(), nextFrame());
@@ -341,6 +379,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
         context.ledgers().create(name(), loop, Callback.of(this::onNextLedgerCreated, cause -> {
             creating = false;
             createAtBytes = current.bytes() + rollBytes() / 4;
+            isReplacing = false;
+            replacedFor = BookieView.UNKNOWN;
+            replaceAfterNanos = System.nanoTime() + REPLACE_BACKOFF_NANOS;
             LOG.warn(
                     "Failed to create a new ledger for log {}, continuing with the current one: {}",
                     name(),
@@ -367,23 +408,33 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 || failing) {
             return;
         }
-        LedgerHandle old = current.handle();
+        OpenLedger old = current;
         long firstFrame = nextFrame() - buffered.size();
-        current = new OpenLedger(ready, firstFrame, this::scheduleCompletion);
+        current = new OpenLedger(context.ledgers(), ready, firstFrame, this::scheduleCompletion);
         chain.add(firstFrame, ready);
         next = null;
         rolling = false;
+        isReplacing = false;
         createAtBytes = 0;
         while (!buffered.isEmpty()) {
             current.append(buffered.remove());
         }
         // Closing saves the next owner a ledger recovery. It fails harmlessly if ownership has already changed.
-        old.asyncClose((rc, handle, ctx) -> {}, null);
+        old.close(() -> {});
+        if (old.isEmpty()) {
+            context.ledgers().deleteAfterLease(old.handle().getId());
+        }
         rollIfFull();
     }
 
-    private static List<LedgerRef> append(List<LedgerRef> ledgers, LedgerRef last) {
-        return Stream.concat(ledgers.stream(), Stream.of(last)).toList();
+    /** Drops an empty predecessor, so that replacements do not lengthen the chain of an idle log. */
+    private List<LedgerRef> append(List<LedgerRef> ledgers, LedgerRef last) {
+        return Stream.concat(
+                        ledgers.stream()
+                                .filter(ledger -> ledger.firstFrame() < last.firstFrame()
+                                        || ledger.id() != current.handle().getId()),
+                        Stream.of(last))
+                .toList();
     }
 
     // ---- Descriptor
@@ -502,12 +553,13 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private void releaseResources() {
 
         context.unregister(this);
+        context.leases().remove(lease);
         while (!buffered.isEmpty()) {
             buffered.remove().release();
         }
-        // Releases the buffers of in-flight appends and closes the ledger at its last acknowledged entry.
+
         context.pendingCloses().register();
-        current.handle().asyncClose((rc, handle, ctx) -> context.pendingCloses().arriveAndDeregister(), null);
+        current.close(context.pendingCloses()::arriveAndDeregister);
         if (next != null) {
             discardNextLedger();
         }

@@ -6,25 +6,25 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.discover.RegistrationClient;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookieClient;
 import org.apache.bookkeeper.proto.BookieClientImpl;
 
 /**
  * Closes a client's connections to bookies that lose their registration. BookKeeper keeps a connection for as long as
  * TCP does, so a client would keep using a process whose ID has passed to another. Thread-safe.
  */
-final class BookieDisconnector {
-    private final BookieClientImpl connections;
+public final class BookieDisconnector {
+    private final BookieClient connections;
     private Set<BookieId> writable = Set.of();
     private Set<BookieId> readOnly = Set.of();
 
-    private BookieDisconnector(BookieClientImpl connections) {
+    private BookieDisconnector(BookieClient connections) {
         this.connections = connections;
     }
 
     /** Watches the registrations until the client is closed. */
-    static void install(BookKeeper client) {
-        var disconnector =
-                new BookieDisconnector((BookieClientImpl) client.getClientCtx().getBookieClient());
+    public static void install(BookKeeper client) {
+        var disconnector = new BookieDisconnector(client.getClientCtx().getBookieClient());
         RegistrationClient registrations = client.getMetadataClientDriver().getRegistrationClient();
         var unused = CompletableFuture.allOf(
                 registrations.watchWritableBookies(bookies -> disconnector.onWritable(bookies.getValue())),
@@ -45,10 +45,15 @@ final class BookieDisconnector {
 
     private void disconnectIfUnregistered(BookieId bookie) {
         if (!writable.contains(bookie) && !readOnly.contains(bookie)) {
-            var pool = connections.lookupClient(bookie);
-            if (pool != null) {
-                pool.disconnect(false);
-            }
+            disconnect(connections, bookie);
+        }
+    }
+
+    /** Fails the requests in flight and blocks until the connection is closed. The next request resolves the address again. */
+    static void disconnect(BookieClient connections, BookieId bookie) {
+        var pool = ((BookieClientImpl) connections).lookupClient(bookie);
+        if (pool != null) {
+            pool.disconnect(false);
         }
     }
 }

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
-import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.apache.bookkeeper.auth.AuthCallbacks.GenericCallback;
 import org.apache.bookkeeper.auth.AuthToken;
 import org.apache.bookkeeper.auth.ClientAuthProvider;
@@ -37,18 +37,19 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
     private static final Logger LOG = LoggerFactory.getLogger(BookieIdentityCheck.class);
     private static final String PLUGIN = "headrace-bookie-id";
     private static final AttributeKey<Boolean> REJECTED = AttributeKey.valueOf(PLUGIN);
+    private static final AttributeKey<Boolean> INITIALIZED = AttributeKey.valueOf(PLUGIN + "-initialized");
 
     private boolean usesTls;
 
     /**
      * Installs the check in a bookie that has not been started yet.
      *
-     * @param responseHandlers creates a handler for each connection, through which all its responses pass
+     * @param initializer receives the context of the request handler before a connection's first request
      */
-    public static void install(BookieServer server, Supplier<ChannelHandler> responseHandlers)
+    public static void install(BookieServer server, Consumer<ChannelHandlerContext> initializer)
             throws IllegalAccessException, UnknownHostException {
         RequestProcessor filter =
-                new Filter(server.getBookieId().toString(), responseHandlers, server.getBookieRequestProcessor());
+                new Filter(server.getBookieId().toString(), initializer, server.getBookieRequestProcessor());
         FieldUtils.writeField(FieldUtils.readField(server, "nettyServer", true), "requestProcessor", filter, true);
     }
 
@@ -103,13 +104,13 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
         }
     }
 
-    private record Filter(String id, Supplier<ChannelHandler> responseHandlers, RequestProcessor next)
+    private record Filter(String id, Consumer<ChannelHandlerContext> initializer, RequestProcessor next)
             implements RequestProcessor {
         @Override
         public void processRequest(Object message, BookieRequestHandler handler) {
             var channel = handler.ctx().channel();
-            if (channel.pipeline().context(PLUGIN) == null) {
-                channel.pipeline().addBefore(handler.ctx().name(), PLUGIN, responseHandlers.get());
+            if (channel.attr(INITIALIZED).getAndSet(true) == null) {
+                initializer.accept(handler.ctx());
             }
             if (message instanceof Request request
                     && request.hasAuthRequest()

@@ -13,16 +13,22 @@ import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Periodically refreshes the node's {@link ReplicationReport} on a dedicated thread. */
+/**
+ * Refreshes the node's {@link ReplicationReport} and the bookies' zones on a dedicated thread. Building a report reads the
+ * metadata of every ledger, so a healthy report is kept until a bookie's registration changes.
+ */
 final class BookieMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieMonitor.class);
     private static final long CHECK_INTERVAL_MILLIS = 2_000;
 
-    /**
-     * How long a healthy report is cached unless bookies join or leave. Building a report reads the metadata of every
-     * ledger.
-     */
-    private static final long HEALTHY_REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** A healthy report is confirmed once after this time, because nodes notice a lost bookie at different times. */
+    private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Misplaced ledgers can remain for as long as their log is idle. */
+    private static final long MISPLACED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /** The pause after an unhealthy report, as a multiple of the time that it took to build. */
+    private static final int PAUSE_RATIO = 5;
 
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("bookie-monitor"));
@@ -30,6 +36,7 @@ final class BookieMonitor implements AutoCloseable {
     private final AtomicBoolean haveBookiesChanged = new AtomicBoolean();
     private volatile Optional<ReplicationReport> report = Optional.empty();
     private long readAt;
+    private long pauseNanos;
 
     BookieMonitor(BookKeeperMetadata metadata) {
         this.metadata = metadata;
@@ -48,21 +55,41 @@ final class BookieMonitor implements AutoCloseable {
     }
 
     private void check() {
-        boolean isHealthy = report.map(ReplicationReport::isHealthy).orElse(false);
-        if (!haveBookiesChanged.getAndSet(false)
-                && isHealthy
-                && System.nanoTime() - readAt < HEALTHY_REPORT_TTL_NANOS) {
+        boolean hasChanged = haveBookiesChanged.getAndSet(false);
+        long start = System.nanoTime();
+        if (!hasChanged && start - readAt < pauseNanos) {
             return;
         }
         try {
-            report = Optional.of(ReplicationReport.read(metadata));
+            BookiePlacementPolicy.of(metadata.client()).setZones(BookieRackMapping.readZones(metadata));
+            ReplicationReport current = ReplicationReport.read(metadata);
             readAt = System.nanoTime();
+            if (!current.isHealthy()) {
+                pauseNanos = Math.min(CONFIRMATION_NANOS, PAUSE_RATIO * (readAt - start));
+            } else if (hasChanged || !report.equals(Optional.of(current))) {
+                pauseNanos = CONFIRMATION_NANOS;
+            } else {
+                pauseNanos = current.misplaced().isEmpty() ? Long.MAX_VALUE : MISPLACED_NANOS;
+            }
+            logAwaited(current);
+            report = Optional.of(current);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | KeeperException | RuntimeException e) {
             haveBookiesChanged.set(true);
             if (!executor.isShutdown()) {
                 LOG.warn("Failed to check ledger replication: {}", e.toString());
+            }
+        }
+    }
+
+    private void logAwaited(ReplicationReport current) {
+        for (String bookie : current.awaited()) {
+            if (report.filter(previous -> previous.awaited().contains(bookie)).isEmpty()) {
+                LOG.warn(
+                        "Ledger recovery is waiting for {}: {}",
+                        current.describe(bookie),
+                        ReplicationReport.AWAITED_REMEDY);
             }
         }
     }

@@ -12,11 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.LedgerMetadataListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -121,13 +123,19 @@ final class LedgerClient {
                         null));
     }
 
-    /** Runs {@code action} on the event loop if the ledger is closed. Does nothing if its metadata cannot be read. */
-    void ifClosed(long id, Loop loop, Runnable action) {
-        var unused = client.getLedgerManager().readLedgerMetadata(id).thenAccept(ledger -> {
-            if (ledger.getValue().isClosed()) {
-                loop.execute(action);
+    /**
+     * Watches a ledger, and returns the action that ends the watch.
+     *
+     * @param onClosed receives the number of entries if the ledger is closed; called on any thread
+     */
+    Runnable watchForClose(long id, LongConsumer onClosed) {
+        LedgerMetadataListener listener = (ledgerId, ledger) -> {
+            if (ledger != null && ledger.getValue().isClosed()) {
+                onClosed.accept(ledger.getValue().getLastEntryId() + 1);
             }
-        });
+        };
+        client.getLedgerManager().registerLedgerMetadataListener(id, listener);
+        return () -> client.getLedgerManager().unregisterLedgerMetadataListener(id, listener);
     }
 
     /** Deletes a ledger. Also succeeds if the ledger does not exist. */

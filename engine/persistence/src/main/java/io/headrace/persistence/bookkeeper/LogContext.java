@@ -18,6 +18,8 @@ record LogContext(
         LogDescriptorStore nodes,
         LedgerClient ledgers,
         BookieSpaceMonitor space,
+        BookieProber bookies,
+        LeaseRenewer leases,
         Set<BookKeeperPartitionLog> openLogs,
         Phaser pendingCloses) {
 

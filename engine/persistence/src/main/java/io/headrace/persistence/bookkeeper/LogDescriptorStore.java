@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
+import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,12 @@ final class LogDescriptorStore {
      * UNAVAILABLE on any other error.
      */
     void read(String partition, Callback<VersionedDescriptor> callback) {
-        new ReadOperation(partition, callback, System.nanoTime()).attempt();
+        read(partition, null, callback);
+    }
+
+    /** Also sets a watch if the descriptor exists. A successful callback runs on the thread that notifies the watcher. */
+    void read(String partition, @Nullable Watcher watcher, Callback<VersionedDescriptor> callback) {
+        new ReadOperation(partition, watcher, callback, System.nanoTime()).attempt();
     }
 
     /**
@@ -106,10 +112,13 @@ final class LogDescriptorStore {
 
     private final class ReadOperation {
         private final String partition;
+        private final @Nullable Watcher watcher;
         private final Callback<VersionedDescriptor> callback;
         private final long startNanos;
 
-        ReadOperation(String partition, Callback<VersionedDescriptor> callback, long startNanos) {
+        ReadOperation(
+                String partition, @Nullable Watcher watcher, Callback<VersionedDescriptor> callback, long startNanos) {
+            this.watcher = watcher;
             this.partition = partition;
             this.callback = callback;
             this.startNanos = startNanos;
@@ -119,7 +128,8 @@ final class LogDescriptorStore {
             // The ZooKeeper server may be lagging. A preceding sync on the same session forces it to catch up.
             var client = session.client();
             client.sync(path(partition), (rc, path, context) -> {}, null);
-            client.getData(path(partition), false, (rc, path, context, data, stat) -> onResponse(rc, data, stat), null);
+            client.getData(
+                    path(partition), watcher, (rc, path, context, data, stat) -> onResponse(rc, data, stat), null);
         }
 
         private void onResponse(int rc, byte @Nullable [] data, @Nullable Stat stat) {

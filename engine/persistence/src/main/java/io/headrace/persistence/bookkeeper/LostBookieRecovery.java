@@ -3,6 +3,8 @@ package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.LogException;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BKException;
@@ -24,11 +26,10 @@ public final class LostBookieRecovery {
 
     /**
      * Declares a bookie lost and re-replicates its ledgers from the remaining replicas. Open ledgers are closed first,
-     * which causes their partitions to reopen with a new ledger.
+     * which makes their owners continue in a new ledger.
      *
      * @param bookie the bookie ID
-     * @param options the cluster's connection and rack settings; if no racks are set, the mapping published by the
-     *     nodes is used
+     * @param options the cluster's connection and rack settings; its racks override those that the nodes have published
      * @return the number of ledgers that are still under-replicated
      * @throws LogException UNAVAILABLE if the bookie's ledgers cannot be looked up
      */
@@ -41,12 +42,9 @@ public final class LostBookieRecovery {
             }
             metadata.declareLost(bookie);
             awaitConfirmations(metadata);
-            ClientConfiguration conf = BookKeeperLogStore.configuration(
-                    options.bookieRacks().isEmpty()
-                            ? options.withRacks(BookieRackMapping.readPublished(metadata))
-                            : options);
-            // Without reordering, many reads would try the lost bookie first.
-            conf.setReorderReadSequenceEnabled(true);
+            Map<String, String> racks = new HashMap<>(BookieRackMapping.readPublished(metadata));
+            racks.putAll(options.bookieRacks());
+            ClientConfiguration conf = BookKeeperLogStore.configuration(options.withRacks(racks));
             BookKeeperAdmin admin = new BookKeeperAdmin(conf);
             try {
                 for (long ledger : admin.getLedgersContainBookies(lost).keySet()) {

@@ -23,14 +23,19 @@ final class OpenLedger implements AddCallback {
 
     private volatile int failure = BKException.Code.OK;
 
+    /** The number of entries with which another client has closed the ledger, or -1. */
+    private volatile long closedEntries = -1;
+
+    private final Runnable stopWatching;
     private long appended;
     private long bytes;
 
     /** @param onProgress called on any thread when {@link #acknowledged} or {@link #failure} changes */
-    OpenLedger(LedgerHandle handle, long firstFrame, Runnable onProgress) {
+    OpenLedger(LedgerClient ledgers, LedgerHandle handle, long firstFrame, Runnable onProgress) {
         this.handle = handle;
         this.firstFrame = firstFrame;
         this.onProgress = onProgress;
+        this.stopWatching = ledgers.watchForClose(handle.getId(), entries -> closedEntries = entries);
     }
 
     LedgerHandle handle() {
@@ -54,6 +59,26 @@ final class OpenLedger implements AddCallback {
     /** Returns the frame number below which all frames are durable. */
     long durableEnd() {
         return firstFrame + acknowledged;
+    }
+
+    boolean isEmpty() {
+        return appended == 0;
+    }
+
+    /** Returns whether re-replication or a newer owner has closed the ledger. */
+    boolean isClosedExternally() {
+        return closedEntries >= 0;
+    }
+
+    /** Returns whether the ledger was closed without some of the appended frames. */
+    boolean isClosedEarly() {
+        return isClosedExternally() && closedEntries != appended;
+    }
+
+    /** Releases the buffers of in-flight appends and closes the ledger at its last acknowledged entry. */
+    void close(Runnable onComplete) {
+        stopWatching.run();
+        handle.asyncClose((rc, closed, context) -> onComplete.run(), null);
     }
 
     boolean isDrained() {

@@ -3,14 +3,17 @@ package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.Callback;
 import java.util.concurrent.TimeUnit;
+import org.apache.zookeeper.Watcher;
 
 /**
  * Tracks when ZooKeeper last confirmed that a log has no newer owner. Bookies can lose the fenced state of a deleted
  * ledger, so after a long pause an acknowledgement alone does not prove ownership. The lease lasts for one session
- * timeout from the start of a successful descriptor read. Confined to the owner's event loop.
+ * timeout from the start of a successful descriptor read, or of a sync by the {@link LeaseRenewer}.
+ *
+ * <p>ZooKeeper's event thread extends the lease. All other methods, and both callbacks, run on the owner's event loop.
  */
 final class OwnershipLease {
-    private static final int RENEWALS_PER_LEASE = 4;
+    private static final long NOT_WATCHED = -1;
 
     private final LogContext context;
     private final long epoch;
@@ -18,8 +21,13 @@ final class OwnershipLease {
     private final Runnable onRenewed;
     private final Runnable onReplaced;
     private final long createdAt = System.nanoTime();
-    private long confirmedAt;
-    private boolean isRenewing;
+    private volatile long confirmedAt;
+    private volatile boolean isReading;
+
+    /** The connection on which the descriptor had this epoch and has not changed since. */
+    private volatile long watchedOn = NOT_WATCHED;
+
+    private final Watcher watcher = event -> watchedOn = NOT_WATCHED;
 
     /** Creates an expired lease. */
     OwnershipLease(LogContext context, long epoch, Runnable onRenewed, Runnable onReplaced) {
@@ -43,29 +51,47 @@ final class OwnershipLease {
         return epoch == 1 || System.nanoTime() - createdAt >= leaseNanos;
     }
 
+    /** Returns whether no change of the descriptor is known since it last had this epoch. */
+    boolean isWatched() {
+        return watchedOn == context.leases().connection();
+    }
+
+    /** Reads and watches the descriptor if a renewal is due and the {@link LeaseRenewer} cannot provide it. */
     void renewIfDue() {
-        long start = System.nanoTime();
-        if (isRenewing || start - confirmedAt < leaseNanos / RENEWALS_PER_LEASE) {
+        if (!isWatched() && System.nanoTime() - confirmedAt >= leaseNanos / LeaseRenewer.RENEWALS_PER_LEASE) {
+            renew();
+        }
+    }
+
+    /** Reads and watches the descriptor, unless a read is in flight. A successful read runs one of the callbacks. */
+    void renew() {
+        if (isReading) {
             return;
         }
-        isRenewing = true;
+        isReading = true;
+        long start = System.nanoTime();
+        long connection = context.leases().connection();
         context.nodes()
                 .read(
                         context.partition(),
+                        watcher,
                         Callback.of(
-                                stored -> context.loop()
-                                        .execute(() -> complete(
-                                                start, stored.descriptor().epoch())),
-                                cause -> context.loop().execute(() -> isRenewing = false)));
+                                stored -> onRead(
+                                        start, connection, stored.descriptor().epoch()),
+                                cause -> isReading = false));
     }
 
-    private void complete(long start, long storedEpoch) {
-        isRenewing = false;
-        if (storedEpoch == epoch) {
+    private void onRead(long start, long connection, long storedEpoch) {
+        watchedOn = storedEpoch == epoch ? connection : NOT_WATCHED;
+        onSynced(start, connection);
+        isReading = false;
+        context.loop().execute(storedEpoch == epoch ? onRenewed : onReplaced);
+    }
+
+    /** Extends the lease if the descriptor is watched on the connection that has completed a sync. */
+    void onSynced(long start, long connection) {
+        if (watchedOn == connection && start - confirmedAt > 0) {
             confirmedAt = start;
-            onRenewed.run();
-        } else {
-            onReplaced.run();
         }
     }
 }

@@ -11,6 +11,7 @@ import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.zookeeper.KeeperException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +33,8 @@ public final class QuorumDetector {
      */
     public static Optional<LogOptions> find(LogOptions options) throws InterruptedException {
         try {
-            BookKeeper client = new BookKeeper(BookKeeperLogStore.configuration(options));
+            BookKeeper client =
+                    BookKeeperClientFactory.connect(BookKeeperLogStore.configuration(options), options.zooKeeper());
             try {
                 return findNewestLogLedger(client)
                         .map(ledger -> options.withQuorums(
@@ -40,7 +42,7 @@ public final class QuorumDetector {
             } finally {
                 client.close();
             }
-        } catch (IOException | BKException | ExecutionException e) {
+        } catch (IOException | BKException | KeeperException | ExecutionException e) {
             LOG.debug("Failed to look up ledgers", e);
             return Optional.empty();
         }

@@ -26,6 +26,11 @@ import org.apache.zookeeper.KeeperException;
  * @param verifying IDs of the running bookies that have not finished verifying their ledgers
  * @param underReplicated ledgers that are missing a replica, keyed by partition
  * @param unrecoverable ledgers with no known complete replica on a running bookie, keyed by partition
+ * @param incomplete IDs of the running bookies that have ledgers that they could not verify
+ * @param awaited IDs of the missing bookies that must confirm the end of an open ledger before it can be recovered
+ * @param misplaced IDs of the ledgers whose replicas span fewer racks than the cluster allows
+ * @param ackQuorums the ack quorums of the ledgers, which differ after a change of the configuration
+ * @param addresses the last advertised {@code host:port}, by bookie ID
  */
 public record ReplicationReport(
         Set<String> writable,
@@ -33,7 +38,28 @@ public record ReplicationReport(
         Set<String> missing,
         Set<String> verifying,
         Map<String, List<Long>> underReplicated,
-        Map<String, List<Long>> unrecoverable) {
+        Map<String, List<Long>> unrecoverable,
+        Set<String> incomplete,
+        Set<String> awaited,
+        Set<Long> misplaced,
+        Set<Integer> ackQuorums,
+        Map<String, String> addresses) {
+    static final String UNKNOWN_ADDRESS = "an unknown address";
+
+    /** The remedy for an {@linkplain #awaited awaited} bookie. */
+    public static final String AWAITED_REMEDY =
+            "start that bookie, or run headrace cluster recover to continue without it. That loses"
+                    + " the latest acknowledged events if the disk of a running bookie was rolled back or lost synced writes";
+
+    /** Returns a bookie's ID and last known address, for messages. */
+    public String describe(String bookie) {
+        return bookie + " at " + addressOf(bookie);
+    }
+
+    /** Returns a bookie's last known address, or "an unknown address". */
+    public String addressOf(String bookie) {
+        return addresses.getOrDefault(bookie, UNKNOWN_ADDRESS);
+    }
 
     /** Returns whether all needed ledgers are fully replicated and verified. */
     public boolean isHealthy() {
@@ -66,26 +92,82 @@ public record ReplicationReport(
                 new TreeSet<>(),
                 new TreeSet<>(),
                 new TreeMap<>(),
+                new TreeMap<>(),
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new TreeSet<>(),
                 new TreeMap<>());
         report.writable.removeAll(report.readOnly);
         Map<String, Set<Long>> unverified = new HashMap<>();
+        Set<Long> unconfirmed = new HashSet<>();
         for (String bookie : running) {
             Set<Long> ledgers = new HashSet<>();
             BookieRecord.read(metadata.zooKeeper(), bookie).ifPresent(record -> {
                 ledgers.addAll(record.incomplete());
                 ledgers.addAll(record.unconfirmed());
-                if (!record.isVerified() && ledgers.isEmpty()) {
-                    report.verifying.add(bookie);
+                unconfirmed.addAll(record.unconfirmed());
+                report.addresses.put(bookie, record.address());
+                if (!record.isVerified()) {
+                    (ledgers.isEmpty() ? report.verifying : report.incomplete).add(bookie);
                 }
             });
             unverified.put(bookie, ledgers);
         }
+        Set<String> expected = metadata.expectedBookies();
+        report.readAddresses(metadata, expected);
+        Map<String, String> racks = report.racksOf(expected, BookieRackMapping.readPublished(metadata));
         for (String partition : metadata.children(LogDescriptorStore.ROOT)) {
             for (long id : neededLedgers(metadata, partition)) {
-                metadata.ledger(id).ifPresent(ledger -> report.add(partition, ledger, unverified));
+                metadata.ledger(id).ifPresent(ledger -> {
+                    report.add(partition, ledger, unverified);
+                    report.checkPlacement(ledger, racks);
+                    if (unconfirmed.contains(id) && !ledger.isClosed()) {
+                        ledger.getAllEnsembles()
+                                .lastEntry()
+                                .getValue()
+                                .forEach(bookie -> report.awaited.add(bookie.toString()));
+                    }
+                });
             }
         }
+        report.awaited.retainAll(expected);
+        report.awaited.removeAll(running);
+        report.readAddresses(metadata, report.missing);
         return report;
+    }
+
+    private void readAddresses(BookKeeperMetadata metadata, Set<String> bookies)
+            throws IOException, KeeperException, InterruptedException {
+        for (String bookie : bookies) {
+            if (!addresses.containsKey(bookie)) {
+                BookieRecord.read(metadata.zooKeeper(), bookie)
+                        .ifPresent(record -> addresses.put(bookie, record.address()));
+            }
+        }
+    }
+
+    private Map<String, String> racksOf(Set<String> bookies, Map<String, String> published) {
+        Map<String, String> racks = new HashMap<>();
+        for (String bookie : bookies) {
+            String host = addresses.getOrDefault(bookie, bookie).replaceFirst(":[0-9]+$", "");
+            racks.put(bookie, published.getOrDefault(bookie, published.getOrDefault(host, "")));
+        }
+        return racks;
+    }
+
+    private void checkPlacement(LedgerMetadata ledger, Map<String, String> racks) {
+        int possible =
+                Math.min(ledger.getEnsembleSize(), Set.copyOf(racks.values()).size());
+        for (List<BookieId> ensemble : ledger.getAllEnsembles().values()) {
+            if (ensemble.stream()
+                            .map(bookie -> racks.get(bookie.toString()))
+                            .distinct()
+                            .count()
+                    < possible) {
+                misplaced.add(ledger.getLedgerId());
+            }
+        }
     }
 
     /**
@@ -111,6 +193,7 @@ public record ReplicationReport(
     private void add(String partition, LedgerMetadata ledger, Map<String, Set<Long>> unverified) {
         int quorum = ledger.getWriteQuorumSize();
         int minReplicas = quorum;
+        ackQuorums.add(ledger.getAckQuorumSize());
         long lastEntry = ledger.isClosed() ? ledger.getLastEntryId() : Long.MAX_VALUE;
         for (List<BookieId> ensemble :
                 ledger.getAllEnsembles().headMap(lastEntry, true).values()) {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
@@ -30,6 +31,7 @@ public final class ZooKeeperSession implements AutoCloseable {
     private volatile ZooKeeper client;
     private volatile boolean connected;
     private volatile boolean closed;
+    private final AtomicLong generation = new AtomicLong();
 
     /**
      * Starts connecting and returns immediately.
@@ -69,7 +71,13 @@ public final class ZooKeeperSession implements AutoCloseable {
         }
     }
 
+    /** Returns a number that changes with the connection state. No watch event is missed while it stays the same. */
+    long generation() {
+        return generation.get();
+    }
+
     private void onEvent(WatchedEvent event) {
+        generation.incrementAndGet();
         switch (event.getState()) {
             case SyncConnected -> connected = true;
             case Disconnected, Expired, Closed -> connected = false;

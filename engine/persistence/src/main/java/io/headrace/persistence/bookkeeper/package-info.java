@@ -21,6 +21,10 @@
  * free disk space on the store's timer thread; while space is low, logs roll over early and request truncation from
  * their partitions.
  *
+ * <p><b>Bookie health.</b> {@code BookieProber} measures every bookie on its own thread. While an ensemble can be formed without
+ * a slow or unresponsive bookie, that bookie is quarantined: {@code BookiePlacementPolicy} omits it from new ensembles, and
+ * {@code BookieWriteInterceptor} makes existing ledgers replace it. A wrong verdict costs only an ensemble change.
+ *
  * <p>This package is outside the engine because it performs network I/O. Its tests use the bookies from
  * {@code persistence.ensemble}.
  */

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Shared local disk utilities: free space monitoring and the identity of directory locks. Except for free space
- * queries, calls block and must not be made on an event loop.
+ * Shared local disk utilities: free space and latency monitoring, and the identity of directory locks. The monitors have their own
+ * threads, and their queries do not block. Other calls block and must not be made on an event loop.
  */
 @NullMarked
 package io.headrace.persistence.disk;

@@ -3,6 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
+import io.headrace.persistence.bookkeeper.BookieDisconnector;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.platform.DaemonThreads;
@@ -12,9 +13,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.replication.AutoRecoveryMain;
+import org.apache.commons.lang3.reflect.FieldUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,6 +86,8 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         }
         AtomicBoolean terminated = new AtomicBoolean();
         AutoRecoveryMain recovery = new AutoRecoveryMain(conf);
+        // AutoRecovery creates its own client and does not expose it.
+        BookieDisconnector.install((BookKeeper) FieldUtils.readField(recovery, "bkc", true));
         recovery.setExceptionHandler((thread, cause) -> terminated.set(true));
         recovery.start();
         hasTerminated = terminated;
@@ -96,14 +101,12 @@ final class AutoRecoverySupervisor implements AutoCloseable {
                 .withSessionTimeout(millis)
                 .withRacks(racks)
                 .withCertificate(options.certificate()));
-        // Without reordering, many reads would try the lost bookie first.
-        client.setReorderReadSequenceEnabled(true);
+
         ServerConfiguration conf = new ServerConfiguration(client);
         conf.setBookieId(bookie);
         conf.setRereplicationEntryBatchSize(BATCH_ENTRIES);
         conf.setLostBookieRecoveryDelay(seconds);
-        // An active writer replaces the lost bookie within this period. An idle writer's ledger is closed once it
-        // expires.
+        // Owners move off the lost bookie within this period. A ledger that is still open afterwards is closed.
         conf.setOpenLedgerRereplicationGracePeriod(Integer.toString(millis / 2));
         conf.setLockReleaseOfFailedLedgerGracePeriod(Integer.toString(millis));
         conf.setRwRereplicateBackoffMs(BACKOFF_MILLIS);

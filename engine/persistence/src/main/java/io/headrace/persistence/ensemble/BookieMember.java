@@ -3,11 +3,19 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieIdentityCheck;
+import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.platform.AtomicFileWriter;
+import io.headrace.platform.TcpKeepAlive;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollSocketChannelConfig;
+import io.netty.channel.socket.nio.NioChannelOption;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -20,10 +28,14 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.ExitCode;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
@@ -32,6 +44,7 @@ import org.apache.bookkeeper.proto.BookieServer;
 import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
 import org.apache.bookkeeper.stats.NullStatsProvider;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +61,8 @@ public final class BookieMember implements AutoCloseable {
 
     /** Suppresses failure callbacks, because BookKeeper may report a normal shutdown as a failure. */
     private volatile boolean isClosing;
+
+    private volatile @Nullable Supplier<BookieReport> reporter;
 
     private BookieMember() {}
 
@@ -165,6 +180,7 @@ public final class BookieMember implements AutoCloseable {
         MetadataRollbackCheck rollback =
                 new MetadataRollbackCheck(metadata, lease, conf.getBookieId(), options.directory());
         rollback.verify(List.of());
+        BookieRackMapping.publishZone(metadata, conf.getBookieId(), options.zone());
         // BookKeeper would extract the library to the temp directory, where each killed process leaks a copy.
         RocksCheckpointStore.loadLibrary(options.directory());
         EmbeddedServer server = build(conf, options);
@@ -174,7 +190,10 @@ public final class BookieMember implements AutoCloseable {
         shutdownActions.push(components::close);
         cookies.sync();
         BookieServer bookie = server.getBookieService().getServer();
-        BookieIdentityCheck.install(bookie, () -> new ResponseGate(lease));
+        DiskProbe disk = DiskProbe.start(options.directory());
+        shutdownActions.push(disk::close);
+        BookieIdentityCheck.install(bookie, requests -> initializeConnection(requests, lease, disk));
+        reporter = () -> report(conf.getBookieId(), bookie.getBookie(), lease, disk);
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         shutdownActions.push(() -> integrity.stop(() -> {
             boolean wasRunning = bookie.isRunning();
@@ -188,6 +207,44 @@ public final class BookieMember implements AutoCloseable {
         }
         integrity.start();
         shutdownActions.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
+    }
+
+    private static void initializeConnection(ChannelHandlerContext requests, BookieLease lease, DiskProbe disk) {
+        requests.pipeline()
+                .addBefore(requests.name(), null, new ResponseGate(lease))
+                .addBefore(requests.name(), null, new ProbeResponseDelayer(disk));
+        ChannelConfig socket = requests.channel().config();
+        socket.setOption(ChannelOption.SO_KEEPALIVE, true);
+        if (socket instanceof EpollSocketChannelConfig epoll) {
+            epoll.setTcpKeepIdle(TcpKeepAlive.IDLE_SECONDS)
+                    .setTcpKeepIntvl(TcpKeepAlive.INTERVAL_SECONDS)
+                    .setTcpKeepCnt(TcpKeepAlive.PROBES);
+        } else {
+            TcpKeepAlive.OPTIONS.forEach((option, value) -> socket.setOption(NioChannelOption.of(option), value));
+        }
+    }
+
+    /** Returns the current state. Thread-safe and non-blocking. */
+    public BookieReport report() {
+        return Objects.requireNonNull(reporter).get();
+    }
+
+    private static BookieReport report(String id, Bookie bookie, BookieLease lease, DiskProbe disk) {
+        var storage = (GuardedLedgerStorage) bookie.getLedgerStorage();
+        int unverified = storage.unverified().size();
+        List<String> problems = new ArrayList<>();
+        disk.failure().ifPresent(problems::add);
+        if (!lease.isValid()) {
+            problems.add("the bookie cannot renew its lease in ZooKeeper");
+        }
+        if (bookie.isReadOnly()) {
+            problems.add("the bookie is read-only");
+        }
+        if (unverified > 0) {
+            problems.add("ledgers not verified yet: " + unverified);
+        }
+        return new BookieReport(
+                id, problems, disk.latencyMillis(), unverified, storage.addedEntries(), storage.addedBytes());
     }
 
     private static EmbeddedServer build(ServerConfiguration conf, BookieOptions options) throws Exception {

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param certificate the bookie's certificate; if present, mutual TLS is required
  * @param timeout the ZooKeeper session timeout, also used as the delay between session expiry and re-replication of a
  *     bookie's ledgers; at least one second
+ * @param zone the failure domain, as {@code zone} or {@code region/zone}
  */
 public record BookieOptions(
         Path directory,
@@ -27,7 +28,8 @@ public record BookieOptions(
         String advertised,
         int port,
         Optional<ProcessCertificate> certificate,
-        Duration timeout) {
+        Duration timeout,
+        Optional<String> zone) {
     /** The default timeout, long enough to cover a bookie restart. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -39,7 +41,7 @@ public record BookieOptions(
 
     /** Creates options for a bookie without TLS or client authentication. */
     public BookieOptions(Path directory, String zooKeeper, InetAddress host, String advertised, int port) {
-        this(directory, zooKeeper, host, advertised, port, Optional.empty(), DEFAULT_TIMEOUT);
+        this(directory, zooKeeper, host, advertised, port, Optional.empty(), DEFAULT_TIMEOUT, Optional.empty());
     }
 
     /** Returns the journal directory. */

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
@@ -47,6 +48,8 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     /** Ledgers for which the read cache may still hold corrupt copies of repaired entries. */
     private final Set<Long> repaired = ConcurrentHashMap.newKeySet();
 
+    private final LongAdder addedEntries = new LongAdder();
+    private final LongAdder addedBytes = new LongAdder();
     private volatile long firstNewLedger;
     private volatile BooleanSupplier mayDelete = () -> false;
     private volatile boolean isReplayed;
@@ -76,6 +79,14 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     /** Returns a live view of the ledgers that may be missing acknowledged entries. */
     Set<Long> unverified() {
         return unverified;
+    }
+
+    long addedEntries() {
+        return addedEntries.sum();
+    }
+
+    long addedBytes() {
+        return addedBytes.sum();
     }
 
     /** Returns a live view of the highest entry ID added to each ledger. */
@@ -110,10 +121,13 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
     @Override
     public long addEntry(ByteBuf entry) throws IOException, BookieException {
         long ledger = entry.getLong(entry.readerIndex());
+        int bytes = entry.readableBytes();
         long id = super.addEntry(entry);
         // The last entry of a replayed journal may be torn, so replayed entries are recorded only after verification.
         if (isReplayed) {
             lastEntries.merge(ledger, id, Math::max);
+            addedEntries.increment();
+            addedBytes.add(bytes);
         }
         return id;
     }

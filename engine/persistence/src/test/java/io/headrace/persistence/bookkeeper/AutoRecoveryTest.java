@@ -45,7 +45,8 @@ final class AutoRecoveryTest {
                 plain.advertised(),
                 plain.port(),
                 tls,
-                Duration.ofSeconds(4));
+                Duration.ofSeconds(4),
+                Optional.empty());
         BookieCluster cluster = new BookieCluster(directory);
         try (TestLog logs = new TestLog("test")) {
             LogOptions options = cluster.options(2, 2)
@@ -80,7 +81,9 @@ final class AutoRecoveryTest {
                         .hasSizeGreaterThan(10)
                         .flatMap(AutoRecoveryTest::ensemblesWithEntries)
                         .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isEqualTo(onePerRack));
-                await(() -> logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() != null))));
+                assertThat(logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() == null))))
+                        .as("the idle log is still open")
+                        .isTrue();
 
                 cluster.stop(0, 3);
                 assertThat(ReplicationReport.read(metadata).unrecoverable()).isEmpty();

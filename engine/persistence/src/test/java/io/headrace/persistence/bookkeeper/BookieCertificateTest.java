@@ -41,7 +41,8 @@ final class BookieCertificateTest {
                     HOST.getHostAddress(),
                     0,
                     trusted,
-                    BookieOptions.DEFAULT_TIMEOUT);
+                    BookieOptions.DEFAULT_TIMEOUT,
+                    Optional.empty());
             BookieMember bookie = BookieMember.start(options, reason -> {});
             try {
                 LogOptions plaintext = LogOptions.of(zooKeeper.connectString());

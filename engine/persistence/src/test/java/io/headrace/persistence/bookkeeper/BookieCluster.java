@@ -6,6 +6,7 @@ import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.ensemble.TestZooKeeper;
+import io.headrace.testkit.net.FaultProxy;
 import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.apache.bookkeeper.proto.BookieServiceInfoFormat;
 import org.apache.commons.io.FileUtils;
 import org.apache.zookeeper.ZooKeeper;
 
@@ -73,6 +75,20 @@ final class BookieCluster {
         BookieOptions options = new BookieOptions(
                 disk(bookie), server.connectString(), InetAddress.getLoopbackAddress(), advertised, port);
         running.put(bookie, BookieMember.start(edit.apply(options), failures::add));
+    }
+
+    /** Rewrites a running bookie's registration, so that new clients connect through a proxy. */
+    FaultProxy interpose(int bookie) throws Exception {
+        FaultProxy proxy = FaultProxy.to(Objects.requireNonNull(ports.get(bookie)));
+        BookieServiceInfoFormat registration = new BookieServiceInfoFormat();
+        registration
+                .addEndpoint()
+                .setId("bookie")
+                .setProtocol("bookie-rpc")
+                .setHost("127.0.0.1")
+                .setPort(proxy.port());
+        client.setData("/ledgers/available/" + id(bookie), registration.toByteArray(), -1);
+        return proxy;
     }
 
     void stop(int... bookies) {

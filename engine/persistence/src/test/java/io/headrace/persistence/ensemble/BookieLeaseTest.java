@@ -82,7 +82,8 @@ final class BookieLeaseTest {
                 "host",
                 1,
                 Optional.empty(),
-                timeout);
+                timeout,
+                Optional.empty());
     }
 
     /** The lease lasts for hours, so a test hangs if it waits for the expiry. */

@@ -41,7 +41,15 @@ public final class ProcessCluster implements AutoCloseable {
     private void startAll(int nodeCount) {
         startStorage("zookeeper", Map.of("port", Integer.toString(zooKeeperPort)));
         for (int i = 0; i < spec.ensembleSize(); i++) {
-            startStorage("bookie", Map.of("port", Integer.toString(TestPorts.next()), "zookeeper", zooKeeper()));
+            startStorage(
+                    "bookie",
+                    Map.of(
+                            "port",
+                            Integer.toString(TestPorts.next()),
+                            "bookie-http-port",
+                            "0",
+                            "zookeeper",
+                            zooKeeper()));
         }
         for (int i = 0; i < nodeCount; i++) {
             nodeSettings.add(spec.nodeSettings("node-" + i, data, zooKeeper()));

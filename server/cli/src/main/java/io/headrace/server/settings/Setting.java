@@ -38,7 +38,8 @@ public record Setting<T>(
         String name, String label, String defaultText, String allowed, String description, Function<String, T> parser) {
 
     private static final Pattern ORIGIN = Pattern.compile("https?://[^/,\\s]+");
-    private static final Pattern RACK = Pattern.compile("([^=;\\s]+)=([\\w.-]+(?:/[\\w.-]+)?)");
+    private static final String LOCATION = "[\\w.-]+(?:/[\\w.-]+)?";
+    private static final Pattern RACK = Pattern.compile("([^=;\\s]+)=(" + LOCATION + ")");
     private static final Pattern TIME = Pattern.compile("([0-9]{1,9})(ms|s|min|h)");
 
     /**
@@ -231,6 +232,16 @@ public record Setting<T>(
                     }
                     return Optional.of(endpoint);
                 });
+    }
+
+    /** Creates a setting for one rack, with an optional region. */
+    static Setting<Optional<String>> rack(String name, String description) {
+        return new Setting<>(name, "NAME", "", "a name such as eu-west-1a or east/a, or empty", description, text -> {
+            if (!text.isEmpty() && !text.matches(LOCATION)) {
+                throw new IllegalArgumentException();
+            }
+            return text.isEmpty() ? Optional.empty() : Optional.of(text);
+        });
     }
 
     /** Creates a setting that maps hosts to racks, each with an optional region. */

@@ -425,6 +425,16 @@ public final class Settings {
             "Bookies only: ZooKeeper session timeout, and the delay after session expiry before other"
                     + " bookies re-replicate a missing bookie's ledgers. Use the same value on all bookies.");
 
+    public static final Setting<Integer> BOOKIE_HTTP_PORT = Setting.port(
+            "bookie-http-port",
+            3180,
+            "Bookies only: port for /health and /metrics. If the default is in use, the bookie selects a free port.");
+
+    public static final Setting<Optional<String>> ZONE = Setting.rack(
+            "zone",
+            "Bookies only: availability zone or rack of this bookie. Replicas are placed in different zones"
+                    + " where possible. Takes precedence over bookie-racks.");
+
     public static final Setting<Optional<Path>> CLUSTER_CERTIFICATE = Setting.file(
             "cluster-certificate",
             "PEM file with the certificate and private key that identify this process in a secured"
@@ -442,7 +452,7 @@ public final class Settings {
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
             "Cluster only: ZooKeeper session timeout. If a node is unresponsive for this long, its"
-                    + " partitions fail over to other nodes. ZooKeeper allows 2 to 20 ticks, which is 2 to 20 s"
+                    + " partitions fail over to other nodes. ZooKeeper limits the value, to 2 to 20 s"
                     + " with headrace zookeeper.");
 
     public static final Setting<Integer> BUS_PORT =
@@ -551,6 +561,8 @@ public final class Settings {
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
+            BOOKIE_HTTP_PORT,
+            ZONE,
             CLUSTER_CERTIFICATE,
             CLUSTER_TRUST,
             SESSION_TIMEOUT,
@@ -574,6 +586,8 @@ public final class Settings {
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
+            BOOKIE_HTTP_PORT,
+            ZONE,
             CLUSTER_CERTIFICATE,
             CLUSTER_TRUST,
             SESSION_TIMEOUT,

@@ -1,0 +1,127 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import io.netty.util.HashedWheelTimer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.BookiesHealthInfo;
+import org.apache.bookkeeper.client.DistributionSchedule.WriteSet;
+import org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicy;
+import org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl;
+import org.apache.bookkeeper.conf.ClientConfiguration;
+import org.apache.bookkeeper.feature.FeatureProvider;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.net.DNSToSwitchMapping;
+import org.apache.bookkeeper.net.NetworkTopology;
+import org.apache.bookkeeper.proto.BookieAddressResolver;
+import org.apache.bookkeeper.stats.StatsLogger;
+
+/**
+ * Adds bookie zones and bookie health to BookKeeper's rack-aware placement. BookKeeper's own quarantine counts only
+ * errors and lasts a fixed time, so it neither detects a slow bookie nor releases a recovered one.
+ *
+ * <p>BookKeeper instantiates this class by name. Thread-safe.
+ */
+public final class BookiePlacementPolicy extends RackawareEnsemblePlacementPolicy {
+    private volatile Set<BookieId> suspects = Set.of();
+    private volatile java.util.function.Predicate<BookieId> isQuarantined = bookie -> false;
+
+    /** The network locations of the bookies that have a zone, by bookie ID. */
+    private volatile Map<String, String> zones = Map.of();
+
+    static BookiePlacementPolicy of(BookKeeper client) {
+        return (BookiePlacementPolicy) client.getClientCtx().getPlacementPolicy();
+    }
+
+    @Override
+    public RackawareEnsemblePlacementPolicyImpl initialize(
+            ClientConfiguration conf,
+            Optional<DNSToSwitchMapping> resolver,
+            HashedWheelTimer timer,
+            FeatureProvider features,
+            StatsLogger stats,
+            BookieAddressResolver addresses) {
+        withDefaultRack(NetworkTopology.DEFAULT_REGION_AND_RACK);
+        zones = BookieRackMapping.locations(conf);
+        return super.initialize(conf, resolver, timer, features, stats, addresses);
+    }
+
+    void setSuspects(Set<BookieId> bookies, java.util.function.Predicate<BookieId> quarantine) {
+        isQuarantined = quarantine;
+        suspects = bookies;
+    }
+
+    /** Applies the zones that bookies have published, by bookie ID. May block on name resolution. */
+    void setZones(Map<String, String> published) {
+        Map<String, String> locations = new HashMap<>(published);
+        locations.replaceAll((bookie, zone) -> BookieRackMapping.location(zone));
+        if (!locations.equals(zones)) {
+            zones = locations;
+            onBookieRackChange(List.copyOf(writableRacks().keySet()));
+        }
+    }
+
+    /** Returns the rack of each writable bookie. */
+    Map<BookieId, String> writableRacks() {
+        rwLock.readLock().lock();
+        try {
+            Map<BookieId, String> racks = new HashMap<>();
+            knownBookies.forEach((bookie, node) -> racks.put(bookie, node.getNetworkLocation()));
+            return racks;
+        } finally {
+            rwLock.readLock().unlock();
+        }
+    }
+
+    @Override
+    protected String resolveNetworkLocation(BookieId bookie) {
+        String zone = zones.get(bookie.toString());
+        return zone != null ? zone : super.resolveNetworkLocation(bookie);
+    }
+
+    @Override
+    public PlacementResult<List<BookieId>> newEnsemble(
+            int size, int writeQuorum, int ackQuorum, Map<String, byte[]> metadata, Set<BookieId> excluded)
+            throws BKException.BKNotEnoughBookiesException {
+        return super.newEnsemble(size, writeQuorum, ackQuorum, metadata, withQuarantined(excluded));
+    }
+
+    @Override
+    public PlacementResult<BookieId> replaceBookie(
+            int size,
+            int writeQuorum,
+            int ackQuorum,
+            Map<String, byte[]> metadata,
+            List<BookieId> ensemble,
+            BookieId failed,
+            Set<BookieId> excluded)
+            throws BKException.BKNotEnoughBookiesException {
+        return super.replaceBookie(size, writeQuorum, ackQuorum, metadata, ensemble, failed, withQuarantined(excluded));
+    }
+
+    private Set<BookieId> withQuarantined(Set<BookieId> excluded) {
+
+        Set<BookieId> all = new HashSet<>(excluded);
+        suspects.stream().filter(isQuarantined).forEach(all::add);
+        return all;
+    }
+
+    /** Reads from suspect bookies last. They are never skipped, because they may hold the only replica. */
+    @Override
+    public WriteSet reorderReadSequence(List<BookieId> ensemble, BookiesHealthInfo health, WriteSet replicas) {
+        WriteSet order = super.reorderReadSequence(ensemble, health, replicas);
+
+        for (int i = order.size() - 2; i >= 0; i--) {
+            if (suspects.contains(ensemble.get(order.get(i)))) {
+                order.moveAndShift(i, order.size() - 1);
+            }
+        }
+        return order;
+    }
+}

@@ -1,0 +1,82 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.bookkeeper;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.common.util.OrderedExecutor;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.proto.BookieClient;
+import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteCallback;
+import org.apache.commons.lang3.reflect.FieldUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the outcome of each write to the {@link BookieProber}, and fails writes to quarantined bookies immediately.
+ * BookKeeper then replaces the bookie in that ledger, also during recovery, instead of waiting for a timeout per ledger.
+ *
+ * <p>BookKeeper has no hook for its bookie client, so the field is replaced by reflection. Thread-safe.
+ */
+final class BookieWriteInterceptor implements InvocationHandler {
+    // The parameter positions of BookieClient.addEntry.
+    private static final int BOOKIE = 0;
+    private static final int LEDGER = 1;
+    private static final int ENTRY = 3;
+    private static final int CALLBACK = 5;
+    private static final int CONTEXT = 6;
+
+    private final BookieClient target;
+    private final OrderedExecutor callbacks;
+    private final BookieProber prober;
+
+    private BookieWriteInterceptor(BookKeeper client, BookieProber prober) {
+        this.target = client.getClientCtx().getBookieClient();
+        this.callbacks = client.getMainWorkerPool();
+        this.prober = prober;
+    }
+
+    /** Must be called before the client opens a ledger. */
+    static void install(BookKeeper client, BookieProber prober) {
+        Object proxy = Proxy.newProxyInstance(
+                BookieClient.class.getClassLoader(),
+                new Class<?>[] {BookieClient.class},
+                new BookieWriteInterceptor(client, prober));
+        try {
+            FieldUtils.writeField(client, "bookieClient", proxy, true);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("cannot replace the bookie client of this BookKeeper version", e);
+        }
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        if (method.getName().equals("addEntry")) {
+            BookieId bookie = (BookieId) arguments[BOOKIE];
+            WriteCallback callback = (WriteCallback) arguments[CALLBACK];
+            if (prober.isQuarantined(bookie)) {
+                long ledger = (long) arguments[LEDGER];
+                callbacks.executeOrdered(
+                        ledger,
+                        () -> callback.writeComplete(
+                                BKException.Code.BookieHandleNotAvailableException,
+                                ledger,
+                                (long) arguments[ENTRY],
+                                bookie,
+                                arguments[CONTEXT]));
+                return null;
+            }
+            arguments[CALLBACK] = (WriteCallback) (code, ledger, entry, address, context) -> {
+                prober.onWriteCompleted(bookie, code);
+                callback.writeComplete(code, ledger, entry, address, context);
+            };
+        }
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
+    }
+}

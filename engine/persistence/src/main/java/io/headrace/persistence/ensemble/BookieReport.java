@@ -1,0 +1,16 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.persistence.ensemble;
+
+import java.util.List;
+
+/**
+ * The state of a running bookie, as the bookie itself sees it.
+ *
+ * @param problems the reasons why the bookie is not ready; empty if it is
+ * @param syncMillis the latency of the disk
+ * @param unverifiedLedgers the number of ledgers that have not been verified since startup
+ * @param addedEntries the number of entries stored since startup
+ * @param addedBytes their total size
+ */
+public record BookieReport(
+        String id, List<String> problems, long syncMillis, int unverifiedLedgers, long addedEntries, long addedBytes) {}
