@@ -1,13 +1,14 @@
 # A cluster on three hosts of a Docker swarm: each has a ZooKeeper server, a bookie and a node, and any one host may fail.
 #
 # The hosts must reach each other, and clients must reach them, by the names that docker node ls shows. On a manager, with the
-# image in a registry (IMAGE=registry/headrace:0.3.0), or on all hosts (deploy --resolve-image never):
+# image in a registry (IMAGE=registry/headrace:0.4.0), or on all hosts (deploy --resolve-image never):
 #
 # docker run --rm --user "$(id -u)" -v "$PWD:/here" headrace cluster certificate --directory /here/security cluster HOST1 HOST2 HOST3
 # HOST1=a HOST2=b HOST3=c TIER2='s3://bucket/headrace?region=eu-west-1' docker stack deploy -c stack.yaml headrace
 #
 # security/ then contains the cluster certificate, and admin-password and authority.pem for clients (tls://HOST1:9090 and so on). Upgrade
-# one service at a time: docker service update --image headrace:0.1.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node.
+# one service at a time: docker service update --image headrace:0.4.1 headrace_zookeeper-1, then -2 and -3, headrace_bookie, headrace_node.
+# Before each update, wait for: docker exec "$(docker ps -q -f name=headrace_node)" headrace cluster safe-to-stop --wait 10min
 # The Pravega client accepts only one host name and may stall for 30 seconds while that node is replaced. To avoid this, use a load balancer
 # and include its name in the certificate. To add or remove hosts, see docs/operations/swarm.md.
 #
@@ -91,7 +92,8 @@ services:
       <<: *settings
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
     volumes: ["data:/var/lib/headrace"]
-    healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3181'", interval: 5s, start_period: 5m}
+    # An update continues once the bookie has verified its ledgers. Swarm must not kill a bookie that waits for its peers.
+    healthcheck: {test: "curl -fsSk https://127.0.0.1:3180/health/ready", interval: 5s, retries: 17280}
     deploy: {mode: global, placement: {constraints: [node.labels.headrace.bookie!=off]}, update_config: *one-by-one}
 
   node:

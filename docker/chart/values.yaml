@@ -37,6 +37,8 @@ cluster:
   partitions: {segments: 0, streams: 0}
   # The zone of each bookie, used to spread replicas across zones: headrace-bookie-0=a,…
   racks: ""
+  # With OnDelete, an upgrade restarts no pod, so that you can check headrace cluster safe-to-stop before deleting each one.
+  updateStrategy: RollingUpdate
   # Each component's pods are spread across zones and machines. With DoNotSchedule, a pod that would violate this stays pending, and every
   # machine needs a zone label.
   whenUnsatisfiable: ScheduleAnyway

@@ -58,6 +58,7 @@ spec:
   podManagementPolicy: Parallel
   {{- if .part }}
   minReadySeconds: 10 # an open port does not mean that the pod has rejoined or regained its partitions
+  updateStrategy: {type: {{ $root.Values.cluster.updateStrategy }}{{ if eq $root.Values.cluster.updateStrategy "OnDelete" }}, rollingUpdate: null{{ end }}}
   {{- end }}
   selector:
     matchLabels: {app: {{ $root.Release.Name }}, part: {{ .part | default "server" }}}

@@ -1,4 +1,4 @@
-# Headless Service required by the StatefulSets. Do not use its DNS names: their addresses change when a pod is replaced, and the JVM caches
+# Headless Service required by the StatefulSets. Do not use its DNS names: their addresses change when a pod is replaced, and clients cache
 # the old address for 30 seconds.
 apiVersion: v1
 kind: Service

@@ -64,7 +64,7 @@ final class ChartTest {
     }
 
     /**
-     * Follows the steps in docs/operations/kubernetes.md. Writes stall if a bookie and ZooKeeper are unavailable at the
+     * Writes stall if a bookie and ZooKeeper are unavailable at the
      * same time.
      */
     @Test
@@ -76,6 +76,13 @@ final class ChartTest {
         assertThat(changedStatefulSetNames(before, first)).containsExactly("streams-zookeeper");
         assertThat(changedStatefulSetNames(first, second)).containsExactly("streams-bookie");
         assertThat(changedStatefulSetNames(second, third)).containsExactly("streams-node");
+    }
+
+    @Test
+    void leavesRestartsToOperatorIfRequested() {
+        assertThat(ofKind(manifests(cluster().set("cluster.updateStrategy", "OnDelete")), V1StatefulSet.class))
+                .extracting(component -> component.getSpec().getUpdateStrategy().getType())
+                .containsOnly("OnDelete");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,6 +29,7 @@ import picocli.CommandLine.Parameters;
             CertificateCommand.class,
             ClusterCommands.Status.class,
             RebuildCommand.class,
+            ClusterCommands.SafeToStop.class,
             ClusterCommands.Drain.class,
             ClusterCommands.Weigh.class,
             ClusterCommands.Rebalance.class,
@@ -109,6 +111,32 @@ final class ClusterCommands extends BaseCommand {
         int run(Target cluster) throws InterruptedException {
             cluster.operations().status(isVerbose);
             return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "safe-to-stop",
+            description =
+                    "Checks that the cluster keeps a ZooKeeper quorum, enough bookies, all ledgers and a healthy node"
+                            + " without a machine. Exits with 1 and lists the reasons if not.")
+    static final class SafeToStop extends AdminCommand {
+        @Parameters(
+                arity = "0..*",
+                paramLabel = "HOST",
+                description =
+                        "Host names or addresses that stop together. Default: checks that any one machine can stop.")
+        private List<String> hosts = List.of();
+
+        @Option(
+                names = "--wait",
+                paramLabel = "TIME",
+                description = "Repeats the check for up to this long, such as 10min.")
+        private Duration wait = Duration.ZERO;
+
+        @Override
+        int run(Target cluster) throws InterruptedException {
+            Logging.silenceStorage();
+            return exitCode(cluster.operations().awaitSafeToStop(hosts, wait, cluster.logs()));
         }
     }
 

@@ -6,6 +6,7 @@ import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LostBookieRecovery;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.doctor.StopSafetyCheck;
 import io.headrace.server.health.ClusterProblems;
 import io.headrace.server.health.HealthReporter;
 import io.headrace.server.health.PendingMoves;
@@ -19,6 +20,7 @@ import io.headrace.verticles.cluster.PartitionNames;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ import java.util.stream.Collectors;
 public final class ClusterOperations {
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
     private static final int POLL_MILLIS = 200;
+    private static final int SAFETY_POLL_SECONDS = 2;
     private static final int RECENT_MOVES = 10;
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -85,7 +88,7 @@ public final class ClusterOperations {
             if (moves > 0) {
                 out.printf("partitions not on their assigned node: %d%n", moves);
             }
-            new TreeMap<>(view.nodes()).values().forEach(this::printDiskWarning);
+            new TreeMap<>(view.nodes()).values().forEach(this::printRejections);
             new TreeMap<>(admin.reports()).forEach(this::print);
             problems.forEach(problem -> out.printf("problem: %s: %s%n", problem.subject(), problem.message()));
             view.assignment().flappingWarnings().values().forEach(warning -> out.println("warning: " + warning));
@@ -117,8 +120,12 @@ public final class ClusterOperations {
         out.printf("%-20s %-26s %6s  %-22s %s%n", node.id(), roles, weight, node.controller(), partitions);
     }
 
-    private void printDiskWarning(NodeInfo node) {
-        if (!node.rejected().isEmpty()) {
+    private void printRejections(NodeInfo node) {
+        if (!node.faults().isEmpty()) {
+            out.printf(
+                    "warning: node %s receives no partitions because of a current or recent fault: %s%n",
+                    node.id(), String.join(", ", new TreeSet<>(node.faults())));
+        } else if (!node.rejected().isEmpty()) {
             out.printf(
                     "warning: a disk problem prevents node %s from opening %s; check its log, repair"
                             + " the disk, then restart the node%n",
@@ -215,6 +222,30 @@ public final class ClusterOperations {
         }
     }
 
+    /** Prints whether a machine can stop, and any obstacles as they change. Returns false if some remain after the timeout. */
+    boolean awaitSafeToStop(List<String> hosts, Duration timeout, LogOptions logs) throws InterruptedException {
+        long start = System.nanoTime();
+        List<String> printed = List.of();
+        while (true) {
+            List<String> obstacles = StopSafetyCheck.run(logs, hosts);
+            if (obstacles.isEmpty()) {
+                out.println("safe to stop " + (hosts.isEmpty() ? "any one machine" : String.join(" and ", hosts)));
+                return true;
+            }
+            if (!obstacles.equals(printed)) {
+                out.println(
+                        "not safe to stop " + (hosts.isEmpty() ? "some machines" : String.join(" and ", hosts)) + ":");
+                obstacles.forEach(obstacle -> out.println("  " + obstacle));
+                out.flush();
+                printed = obstacles;
+            }
+            if (Duration.ofNanos(System.nanoTime() - start).compareTo(timeout) >= 0) {
+                return false;
+            }
+            TimeUnit.SECONDS.sleep(SAFETY_POLL_SECONDS);
+        }
+    }
+
     /**
      * Declares bookies lost and immediately re-replicates their ledgers.
      *
@@ -256,7 +287,10 @@ public final class ClusterOperations {
     }
 
     private boolean printReplication(ReplicationReport report) {
-        report.missing().forEach(bookie -> out.println(bookie + " holds ledgers but is not running"));
+        report.missing().forEach(bookie -> out.println(report.describe(bookie) + " holds ledgers but is not running"));
+        report.awaited()
+                .forEach(bookie -> out.println("recovery is waiting for " + report.describe(bookie) + ": "
+                        + ReplicationReport.AWAITED_REMEDY));
         report.underReplicated()
                 .forEach((partition, ledgers) -> out.printf(
                         "%s: ledgers %s are under-replicated: %s%n",

@@ -151,6 +151,17 @@ public final class ClusterAdmin implements AutoCloseable {
         }
     }
 
+    /** Returns the number of voting ZooKeeper servers. */
+    public int ensembleSize() throws InterruptedException {
+        return (int) Math.max(
+                1,
+                data(ZooDefs.CONFIG_NODE)
+                        .orElse("")
+                        .lines()
+                        .filter(line -> line.contains(":participant"))
+                        .count());
+    }
+
     /** Returns whether any node is registered. */
     public boolean hasNodes() throws InterruptedException {
         return !childNames(RegistryPaths.NODES).isEmpty();
