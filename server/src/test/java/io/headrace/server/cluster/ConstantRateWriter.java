@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes events with many keys to all segments of a stream at a constant rate, and tracks their latency. */
@@ -119,6 +120,11 @@ final class ConstantRateWriter implements AutoCloseable {
             }
         }
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since);
+    }
+
+    /** Returns whether every key has an acknowledged event that was sent after {@code since}. */
+    boolean areAllAcknowledged(long since) {
+        return IntStream.range(0, KEYS).allMatch(key -> acknowledged.get(key) - since >= 0);
     }
 
     void resetMaxLatency() {

@@ -34,10 +34,16 @@ public final class HdfsProcess implements AutoCloseable {
     private static final int DATANODES = 3;
 
     private final Path directory;
+    private final String host;
     private final int port = TestPorts.next();
     private LineProcess process;
 
     public HdfsProcess(Path directory) throws IOException {
+        this(directory, "127.0.0.1");
+    }
+
+    HdfsProcess(Path directory, String host) throws IOException {
+        this.host = host;
         this.directory = directory;
         process = launch();
     }
@@ -49,11 +55,12 @@ public final class HdfsProcess implements AutoCloseable {
                 "-Dtest.build.data=" + directory,
                 HdfsProcess.class.getName(),
                 directory.toString(),
-                Integer.toString(port));
+                Integer.toString(port),
+                host);
     }
 
     public URI address() {
-        return URI.create("hdfs://127.0.0.1:" + port + "/");
+        return URI.create("hdfs://" + host + ":" + port + "/");
     }
 
     /** Returns one volume of the first DataNode. */
@@ -81,25 +88,30 @@ public final class HdfsProcess implements AutoCloseable {
         process.close();
     }
 
-    /** Runs HDFS until standard input ends. The arguments are its directory and the NameNode's port. */
+    /** Runs HDFS until standard input ends. The arguments are its directory, the NameNode's port and the bind address. */
     public static void main(String[] arguments) {
         PrintStream responses = System.out;
         System.setOut(System.err);
         try {
-            serve(Path.of(arguments[0]), Integer.parseInt(arguments[1]), responses);
+            serve(Path.of(arguments[0]), Integer.parseInt(arguments[1]), arguments[2], responses);
         } catch (IOException | RuntimeException e) {
             LoggerFactory.getLogger(HdfsProcess.class).error("HDFS failed", e);
         }
         Runtime.getRuntime().halt(0);
     }
 
-    private static void serve(Path directory, int port, PrintStream responses) throws IOException {
+    private static void serve(Path directory, int port, String host, PrintStream responses) throws IOException {
         Configuration configuration = new HdfsConfiguration();
         configuration.setInt("dfs.heartbeat.interval", 1);
         configuration.setBoolean("dfs.namenode.redundancy.considerLoad", false);
+        // The DataNodes always connect to 127.0.0.1. Another host is used only in a private network namespace.
+        configuration.set("dfs.namenode.rpc-bind-host", host.equals("127.0.0.1") ? host : "0.0.0.0");
+        configuration.set("dfs.datanode.address", host + ":0");
+        configuration.setBoolean("dfs.namenode.datanode.registration.ip-hostname-check", false);
         MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, directory.toFile())
                 .format(!Files.exists(directory))
                 .nameNodePort(port)
+                .checkDataNodeAddrConfig(true)
                 .numDataNodes(DATANODES)
                 // The built-in wait times out after ten seconds.
                 .waitSafeMode(false)

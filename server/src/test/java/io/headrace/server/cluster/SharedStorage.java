@@ -47,10 +47,15 @@ final class SharedStorage implements AutoCloseable {
     }
 
     static SharedStorage start(Type type, java.nio.file.Path directory) throws Exception {
+        return start(type, directory, "127.0.0.1");
+    }
+
+    /** @param host the address on which HDFS listens */
+    static SharedStorage start(Type type, java.nio.file.Path directory, String host) throws Exception {
         if (type == Type.FILES) {
             return new SharedStorage(null, directory.resolve("tier2").toUri());
         }
-        HdfsProcess hdfs = new HdfsProcess(directory.resolve("hdfs"));
+        HdfsProcess hdfs = new HdfsProcess(directory.resolve("hdfs"), host);
         try {
             hdfs.run(HdfsProcess.Command.AWAIT_READY);
             SharedStorage storage = new SharedStorage(hdfs, hdfs.address().resolve("headrace"));
