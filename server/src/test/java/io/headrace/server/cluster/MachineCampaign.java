@@ -61,7 +61,7 @@ final class MachineCampaign {
 
     private static void run(Path directory) throws Exception {
         Machine.createHub();
-        Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
+        Files.writeString(directory.resolve("hosts"), MachineCluster.loopbackEntry());
         Path shared = Files.createDirectory(directory.resolve("shared"));
         Machine.run(List.of("mount", "-t", "tmpfs", "shared", shared.toString()));
         boolean usesHdfs = property("storage", "hdfs").equals("hdfs");

@@ -79,8 +79,13 @@ final class MachineCluster implements AutoCloseable {
         certificate.ifPresent(ProcessCertificate::enableForZooKeeperClients);
     }
 
+    static String loopbackEntry() throws IOException {
+        return "127.0.0.1 localhost "
+                + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0) + "\n";
+    }
+
     private void writeHostsFile() throws IOException {
-        StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
+        StringBuilder hosts = new StringBuilder(loopbackEntry());
         machines.values().forEach(machine -> hosts.append(machine.address() + " " + machine.name() + "\n"));
         AtomicFileWriter.write(directory.resolve("hosts"), hosts.toString().getBytes(StandardCharsets.UTF_8));
     }

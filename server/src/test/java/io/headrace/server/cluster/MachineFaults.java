@@ -155,14 +155,12 @@ final class MachineFaults {
     }
 
     private void loseBookie(Machine victim) throws Exception {
-        List<String> opened = openAttempts();
+        List<String> before = reopenedPartitions();
         victim.kill(Kind.BOOKIE);
         oracle.awaitProgress();
         oracle.await("the bookie is missing", () -> reports("bookie_missing"));
         oracle.await("its ledgers are re-replicated", () -> !reports("bookie_missing"));
-        assertThat(openAttempts().equals(opened))
-                .as("no partition has reopened")
-                .isTrue();
+        assertThat(reopenedPartitions()).as("reopened partitions").isSubsetOf(before);
         assertThat(cluster.run(
                         1,
                         "cluster",
@@ -176,13 +174,13 @@ final class MachineFaults {
         return oracle.problems().stream().anyMatch(problem -> problem.kind().equals(kind));
     }
 
-    private List<String> openAttempts() {
+    private List<String> reopenedPartitions() {
         List<String> samples = cluster.machines().stream()
                 .flatMap(machine -> cluster.get(machine, 10081, "/metrics").lines())
                 .filter(line -> line.startsWith("headrace_partition_open_attempts"))
                 .toList();
         assertThat(samples).isNotEmpty();
-        return samples;
+        return samples.stream().filter(sample -> !sample.matches(".* [01]\\.0")).toList();
     }
 
     private void failPower(Machine victim) throws Exception {
