@@ -19,6 +19,8 @@ import java.util.function.Consumer;
 import org.apache.zookeeper.server.DatadirCleanupManager;
 import org.apache.zookeeper.server.ServerConfig;
 import org.apache.zookeeper.server.ZooKeeperServerMain;
+import org.apache.zookeeper.server.quorum.Learner;
+import org.apache.zookeeper.server.quorum.LearnerHandler;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 
@@ -63,6 +65,10 @@ public final class ZooKeeperMember {
             throws InterruptedException {
         // Otherwise the readiness check could mistake another process on the port for this server.
         PortAvailabilityCheck.check("ZooKeeper", host, port);
+        // Closing a TLS connection to a silent peer would take another sync limit; see
+        // findings/zookeeper-tls-failover.sh.
+        System.setProperty(Learner.LEARNER_CLOSE_SOCKET_ASYNC, "true");
+        System.setProperty(LearnerHandler.LEADER_CLOSE_SOCKET_ASYNC, "true");
         Properties properties = new Properties();
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
         properties.setProperty("initLimit", Integer.toString(INIT_MILLIS / TICK_MILLIS));
