@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
-import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.LedgerMetadataListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,18 +124,19 @@ final class LedgerClient {
     }
 
     /**
-     * Watches a ledger, and returns the action that ends the watch.
+     * Watches a ledger until it is deleted. The watch is not cancelled earlier, because after a session expiry BookKeeper
+     * logs an error for every cancellation.
      *
-     * @param onClosed receives the number of entries if the ledger is closed; called on any thread
+     * @return a thread-safe view of the number of entries with which the ledger was closed; -1 while it is open
      */
-    Runnable watchForClose(long id, LongConsumer onClosed) {
-        LedgerMetadataListener listener = (ledgerId, ledger) -> {
+    LongSupplier watchForClose(long id) {
+        AtomicLong entries = new AtomicLong(-1);
+        client.getLedgerManager().registerLedgerMetadataListener(id, (ledgerId, ledger) -> {
             if (ledger != null && ledger.getValue().isClosed()) {
-                onClosed.accept(ledger.getValue().getLastEntryId() + 1);
+                entries.set(ledger.getValue().getLastEntryId() + 1);
             }
-        };
-        client.getLedgerManager().registerLedgerMetadataListener(id, listener);
-        return () -> client.getLedgerManager().unregisterLedgerMetadataListener(id, listener);
+        });
+        return entries::get;
     }
 
     /** Deletes a ledger. Also succeeds if the ledger does not exist. */

@@ -3,6 +3,7 @@ package io.headrace.persistence.bookkeeper;
 
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.bookkeeper.client.AsyncCallback.AddCallback;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.LedgerHandle;
@@ -24,9 +25,8 @@ final class OpenLedger implements AddCallback {
     private volatile int failure = BKException.Code.OK;
 
     /** The number of entries with which another client has closed the ledger, or -1. */
-    private volatile long closedEntries = -1;
+    private final LongSupplier closedEntries;
 
-    private final Runnable stopWatching;
     private long appended;
     private long bytes;
 
@@ -35,7 +35,7 @@ final class OpenLedger implements AddCallback {
         this.handle = handle;
         this.firstFrame = firstFrame;
         this.onProgress = onProgress;
-        this.stopWatching = ledgers.watchForClose(handle.getId(), entries -> closedEntries = entries);
+        this.closedEntries = ledgers.watchForClose(handle.getId());
     }
 
     LedgerHandle handle() {
@@ -67,17 +67,17 @@ final class OpenLedger implements AddCallback {
 
     /** Returns whether re-replication or a newer owner has closed the ledger. */
     boolean isClosedExternally() {
-        return closedEntries >= 0;
+        return closedEntries.getAsLong() >= 0;
     }
 
     /** Returns whether the ledger was closed without some of the appended frames. */
     boolean isClosedEarly() {
-        return isClosedExternally() && closedEntries != appended;
+        return isClosedExternally() && closedEntries.getAsLong() != appended;
     }
 
     /** Releases the buffers of in-flight appends and closes the ledger at its last acknowledged entry. */
     void close(Runnable onComplete) {
-        stopWatching.run();
+
         handle.asyncClose((rc, closed, context) -> onComplete.run(), null);
     }
 
