@@ -107,6 +107,8 @@ public final class HdfsProcess implements AutoCloseable {
         // The DataNodes always connect to 127.0.0.1. Another host is used only in a private network namespace.
         configuration.set("dfs.namenode.rpc-bind-host", host.equals("127.0.0.1") ? host : "0.0.0.0");
         configuration.set("dfs.datanode.address", host + ":0");
+        configuration.set("dfs.datanode.http.address", "127.0.0.1:0");
+        configuration.set("dfs.datanode.ipc.address", "127.0.0.1:0");
         configuration.setBoolean("dfs.namenode.datanode.registration.ip-hostname-check", false);
         MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, directory.toFile())
                 .format(!Files.exists(directory))

@@ -63,8 +63,12 @@ final class MachineCampaign {
         Machine.createHub();
         Files.writeString(directory.resolve("hosts"), MachineCluster.loopbackEntry());
         Path shared = Files.createDirectory(directory.resolve("shared"));
-        Machine.run(List.of("mount", "-t", "tmpfs", "shared", shared.toString()));
+
         boolean usesHdfs = property("storage", "hdfs").equals("hdfs");
+        if (!usesHdfs) {
+            // A separate file system is not affected by the machines' disk faults.
+            Machine.run(List.of("mount", "-t", "tmpfs", "shared", shared.toString()));
+        }
         try (SharedStorage storage = SharedStorage.start(
                         usesHdfs ? SharedStorage.Type.HDFS : SharedStorage.Type.FILES, shared, Machine.HUB);
                 MachineCluster cluster =
