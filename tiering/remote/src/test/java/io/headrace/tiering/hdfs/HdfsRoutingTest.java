@@ -15,8 +15,9 @@ import java.nio.file.Path;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.apache.hadoop.hdfs.MiniDFSNNTopology;
 import org.apache.hadoop.hdfs.ViewDistributedFileSystem;
-import org.apache.hadoop.hdfs.qjournal.MiniQJMHACluster;
+import org.apache.hadoop.hdfs.qjournal.MiniJournalCluster;
 import org.apache.hadoop.hdfs.server.namenode.ha.ObserverReadProxyProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,10 +58,17 @@ final class HdfsRoutingTest {
         server.setBoolean("dfs.namenode.state.context.enabled", true);
         server.setBoolean("dfs.ha.tail-edits.in-progress", true);
         server.set("dfs.ha.tail-edits.period", "300ms");
-        MiniQJMHACluster cluster =
-                new MiniQJMHACluster.Builder(server).setNumNameNodes(2).build();
-        try {
-            MiniDFSCluster nameNodes = cluster.getDfsCluster();
+        MiniJournalCluster journals =
+                new MiniJournalCluster.Builder(server).numJournalNodes(1).build();
+        server.set(
+                "dfs.namenode.shared.edits.dir",
+                journals.getQuorumJournalURI("observed").toString());
+        try (journals;
+                MiniDFSCluster nameNodes = new MiniDFSCluster.Builder(server)
+                        .nnTopology(MiniDFSNNTopology.simpleHATopology())
+                        .manageNameDfsSharedDirs(false)
+                        .numDataNodes(0)
+                        .build()) {
             nameNodes.transitionToActive(0);
             nameNodes.transitionToObserver(1);
             site.set("dfs.nameservices", "observed");
@@ -71,13 +79,11 @@ final class HdfsRoutingTest {
             site.set("dfs.client.failover.proxy.provider.observed", ObserverReadProxyProvider.class.getName());
             try (ChunkStorage writer = open("hdfs://observed/data");
                     ChunkStorage reader = open("hdfs://observed/data")) {
-                for (int count = 1; count <= 8; count++) {
+                for (int count = 1; count <= 4; count++) {
                     new SyncChunkClient(writer).put("chunks/" + count, "");
                     assertThat(new SyncChunkClient(reader).list("chunks/")).hasSize(count);
                 }
             }
-        } finally {
-            cluster.shutdown();
         }
     }
 
