@@ -55,6 +55,7 @@ final class ClusterIT {
             traffic.awaitProgress();
             FaultRunner run = new FaultRunner(cluster, traffic, LOG::info);
 
+            run.inject(Fault.NODE_WITHOUT_BOOKIES, TestMember.node(2));
             run.inject(Fault.NODE_WITHOUT_HAZELCAST, TestMember.node(1));
             run.inject(Fault.KILLED_NODE, TestMember.node(0));
             run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
@@ -63,10 +64,12 @@ final class ClusterIT {
             run.inject(Fault.EVICTED_NODE, TestMember.node(1));
             run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
             run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
-            run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
-            run.inject(Fault.MUTE_NODE, TestMember.node(2));
             run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
-            run.inject(Fault.SLOW_NODE, TestMember.node(0));
+            if (TestTier.current() == TestTier.SOAK) {
+                run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
+                run.inject(Fault.MUTE_NODE, TestMember.node(2));
+                run.inject(Fault.SLOW_NODE, TestMember.node(0));
+            }
             run.restartAllNodes();
 
             assertThat(cluster.command("drain", "node-0")).contains("draining node-0");

@@ -137,6 +137,14 @@ enum Fault {
             cluster.network().cut(link -> link.involves(victim) && link.involves(TestMember.bookie(victim.number())));
         }
     },
+    /** The node keeps its session, so it must give up its partitions by itself. */
+    NODE_WITHOUT_BOOKIES(TestMember.Kind.NODE) {
+        @Override
+        void inject(TestCluster cluster, TestMember victim) throws Exception {
+            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.BOOKIE);
+            cluster.health().awaitProblem("bookies_unreachable");
+        }
+    },
     SLOW_NODE(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) {
