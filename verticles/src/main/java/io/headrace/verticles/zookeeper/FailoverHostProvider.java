@@ -36,9 +36,13 @@ final class FailoverHostProvider implements HostProvider {
         return client;
     }
 
+    /**
+     * The client divides the session timeout by this number to limit a connection attempt. A smaller share would not
+     * suffice for a TLS handshake on an overloaded machine.
+     */
     @Override
     public int size() {
-        return servers.size();
+        return Math.min(2, servers.size());
     }
 
     /** The client adds a random pause before each attempt, so it does not spin. */
@@ -55,7 +59,7 @@ final class FailoverHostProvider implements HostProvider {
             int sessionMillis = client.join().getSessionTimeout();
             try {
                 Object connection = field(ZooKeeper.class, "cnxn").get(client.join());
-                field(ClientCnxn.class, "readTimeout").setInt(connection, sessionMillis * 2 / 5);
+                field(ClientCnxn.class, "readTimeout").setInt(connection, sessionMillis / 2);
                 field(ClientCnxn.class, "expirationTimeout").setInt(connection, 2 * sessionMillis);
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException("cannot set the timeouts of this ZooKeeper client version", e);

@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
 final class RegistrySession {
     private static final Logger LOG = LoggerFactory.getLogger(RegistrySession.class);
 
+    private static final int HEARTBEATS_PER_TIMEOUT = 10;
+
     private final ZooKeeperRegistry registry;
     private final int timeoutMillis;
     private final ZooKeeper client;
@@ -39,6 +41,19 @@ final class RegistrySession {
         claimer = new PartitionClaimer(registry, this, client, view);
         marker = new SessionMarker(registry, this, client);
         evictor = new NodeEvictor(client);
+        scheduleHeartbeat();
+    }
+
+    /**
+     * The client pings only after half of its read timeout, so a response that is delayed by the other half would cause a
+     * reconnect. Frequent requests leave almost the whole timeout for delays.
+     */
+    private void scheduleHeartbeat() {
+        registry.schedule(sessionMillis() / HEARTBEATS_PER_TIMEOUT, () -> {
+            if (!closed) {
+                client.exists(RegistryPaths.ROOT, false, (rc, path, context, stat) -> scheduleHeartbeat(), null);
+            }
+        });
     }
 
     SessionMarker marker() {
