@@ -42,7 +42,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The bookie at {{ $labels.address }} is slow or unresponsive; check that machine'
+          summary: 'The bookie at {{ $labels.address }} is slow, unresponsive or stopped; check that machine'
       - alert: HeadraceReaderLagHigh
         expr: 'headrace_reader_group_lag_seconds > 900'
         for: 5m

@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Checks a cluster from this machine. */
 final class ClusterChecks {
@@ -60,10 +61,11 @@ final class ClusterChecks {
             clusterId = facts.map(ClusterMetadata::id);
             Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : findUsedQuorums(zooKeeper);
             checkBookies(admin.bookies(), checkQuorums(used, findings), findings);
-            reportMissingBookies(
-                    admin.missingBookies(),
-                    facts.isEmpty() ? Set.of() : findMissingWithLedgers(zooKeeper, findings),
-                    findings);
+            if (facts.isEmpty()) {
+                reportMissingBookies(admin.missingBookies(), Set.of(), id -> id, findings);
+            } else {
+                checkLedgers(zooKeeper, admin.missingBookies(), findings);
+            }
             if (facts.isEmpty()) {
                 findings.ok("cluster", "not initialized yet; the first node creates the cluster");
                 return false;
@@ -204,8 +206,7 @@ final class ClusterChecks {
         }
     }
 
-    /** Returns the bookies that hold required ledgers but are not running. */
-    private Set<String> findMissingWithLedgers(String zooKeeper, Findings findings) throws InterruptedException {
+    private void checkLedgers(String zooKeeper, List<String> stopped, Findings findings) throws InterruptedException {
         try {
             ReplicationReport report =
                     ReplicationReport.read(LogOptions.of(zooKeeper).withCertificate(certificate));
@@ -215,26 +216,26 @@ final class ClusterChecks {
                         report.misplaced().size() + " ledgers span fewer zones than the cluster has",
                         "run a healthy bookie in every zone; logs then continue in new ledgers, and the others are deleted as the logs are truncated");
             }
-            return report.missing();
+            reportMissingBookies(stopped, report.missing(), report::describe, findings);
         } catch (LogException e) {
             findings.problem("ledgers", String.valueOf(e.getMessage()), "check that the bookies use this ZooKeeper");
-            return Set.of();
         }
     }
 
     /** Reports bookies that are not running. A missing bookie is a problem until its ledgers are re-replicated. */
-    static void reportMissingBookies(List<String> expected, Set<String> holdingLedgers, Findings findings) {
+    static void reportMissingBookies(
+            List<String> expected, Set<String> holdingLedgers, UnaryOperator<String> describe, Findings findings) {
         for (String bookie : holdingLedgers) {
             findings.problem(
                     "bookie",
-                    bookie + " is not running, and its ledgers are under-replicated",
+                    describe.apply(bookie) + " is not running, and its ledgers are under-replicated",
                     Problem.Kind.BOOKIE_MISSING.remedy());
         }
         for (String bookie : expected) {
             if (!holdingLedgers.contains(bookie)) {
                 findings.warning(
                         "bookie",
-                        bookie + " is not running, but no ledger depends on it",
+                        describe.apply(bookie) + " is not running, but no ledger depends on it",
                         "start the bookie, or remove it with headrace cluster recover " + bookie);
             }
         }

@@ -6,6 +6,7 @@ import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
+import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.health.Problem;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.ReportedProblem;
@@ -54,6 +55,7 @@ public final class StopSafetyCheck {
      * Returns the reasons against stopping a machine; none if it is safe. Blocks.
      *
      * @param selected the host names or addresses that stop together, or empty to check each machine of the cluster in turn
+     * @throws CommandException if a host is unknown, which waiting would not change
      */
     public static List<String> run(LogOptions logs, List<String> selected) throws InterruptedException {
         try {
@@ -89,7 +91,7 @@ public final class StopSafetyCheck {
         }
         for (String host : selected) {
             if (hosts.stream().noneMatch(known -> isSameMachine(known, host))) {
-                return List.of(
+                throw CommandException.badUsage(
                         "no process of this cluster is known on " + host + "; use one of " + String.join(", ", hosts));
             }
         }
@@ -139,9 +141,7 @@ public final class StopSafetyCheck {
         report.verifying().forEach(bookie -> faulty.put(bookie, "is still verifying its ledgers"));
         report.incomplete()
                 .forEach(bookie -> faulty.put(bookie, "has ledgers that it could not verify; check its log"));
-        report.missing()
-                .forEach(bookie ->
-                        faulty.put(bookie, "holds ledgers but is not running; start it, or wait for re-replication"));
+        report.missing().forEach(bookie -> faulty.put(bookie, "holds ledgers but is not running; start or replace it"));
         faulty.keySet().removeAll(local);
         faulty.forEach((bookie, fault) -> obstacles.add(report.describe(bookie) + " " + fault));
 
@@ -149,6 +149,9 @@ public final class StopSafetyCheck {
                 .filter(bookie -> !local.contains(bookie) && !faulty.containsKey(bookie))
                 .count();
         if (usable < cluster.quorums().ensemble()) {
+            report.stopped().stream()
+                    .filter(bookie -> !local.contains(bookie) && !faulty.containsKey(bookie))
+                    .forEach(bookie -> obstacles.add(report.describe(bookie) + " is not running; start or replace it"));
             obstacles.add("without " + machine + ", too few bookies would be writable: " + usable + ", but "
                     + cluster.quorums() + " requires " + cluster.quorums().ensemble());
         }
@@ -178,8 +181,8 @@ public final class StopSafetyCheck {
         }
         problemsElsewhere(machine)
                 .filter(problem -> BLOCKS_HANDOVER.contains(problem.kind()))
-                .forEach(
-                        problem -> obstacles.add("a node reports " + problem.kind() + "; see headrace cluster status"));
+                .forEach(problem -> obstacles.add(
+                        "another node has the problem " + problem.kind() + "; headrace doctor shows the details"));
     }
 
     private Stream<ReportedProblem> problemsElsewhere(Machine machine) {

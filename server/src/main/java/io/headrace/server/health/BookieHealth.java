@@ -90,7 +90,8 @@ public final class BookieHealth {
     }
 
     public void addTo(MetricSamples to) {
-        for (BookieStatus bookie : logs.prober().statuses()) {
+        List<BookieStatus> registered = logs.prober().statuses();
+        for (BookieStatus bookie : registered) {
             to.add(Metric.BOOKIE_PROBE_SECONDS, bookie.latencyMillis() / 1e3, bookie.id(), bookie.address());
             to.add(Metric.BOOKIE_FAILURES, bookie.failures(), bookie.id(), bookie.address());
             to.add(Metric.BOOKIE_SUSPECT, bookie.state() != BookieStatus.State.HEALTHY, bookie.id(), bookie.address());
@@ -102,6 +103,10 @@ public final class BookieHealth {
             to.add(Metric.BOOKIES, report.missing().size(), "missing");
             to.add(Metric.LEDGERS_UNDER_REPLICATED, count(report.underReplicated()));
             to.add(Metric.LEDGERS_UNRECOVERABLE, count(report.unrecoverable()));
+            report.stopped().stream()
+                    .filter(id ->
+                            registered.stream().noneMatch(bookie -> bookie.id().equals(id)))
+                    .forEach(id -> to.add(Metric.BOOKIE_SUSPECT, true, id, report.addressOf(id)));
             to.add(Metric.LEDGERS_MISPLACED, report.misplaced().size());
         });
     }

@@ -96,6 +96,7 @@ public final class BookieHealthServer {
                                 request,
                                 code,
                                 status.put("bookie", current.id())
+                                        .put("zone", current.zone().orElse(null))
                                         .put("problems", new JsonArray(current.problems()))
                                         .put("syncMillis", current.syncMillis())));
             case "/metrics" ->

@@ -234,7 +234,9 @@ public final class ClusterOperations {
             }
             if (!obstacles.equals(printed)) {
                 out.println(
-                        "not safe to stop " + (hosts.isEmpty() ? "some machines" : String.join(" and ", hosts)) + ":");
+                        hosts.isEmpty()
+                                ? "at least one machine must not stop:"
+                                : "not safe to stop " + String.join(" and ", hosts) + ":");
                 obstacles.forEach(obstacle -> out.println("  " + obstacle));
                 out.flush();
                 printed = obstacles;

@@ -88,7 +88,7 @@ public enum Metric {
             "bookie",
             "address"),
     BOOKIE_FAILURES(Type.COUNTER, "Failed writes and probes from this node to a bookie", "bookie", "address"),
-    BOOKIE_SUSPECT(Type.GAUGE, "1 if this node finds a bookie slow or unresponsive", "bookie", "address"),
+    BOOKIE_SUSPECT(Type.GAUGE, "1 if this node finds a bookie slow, unresponsive or stopped", "bookie", "address"),
     BOOKIE_READY(Type.GAUGE, "On a bookie: 1 if it is writable and has verified its ledgers"),
     BOOKIE_UNVERIFIED_LEDGERS(Type.GAUGE, "On a bookie: ledgers that it has not verified since startup"),
     BOOKIE_ADDED_ENTRIES(Type.COUNTER, "On a bookie: stored entries"),

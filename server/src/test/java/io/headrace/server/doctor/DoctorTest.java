@@ -312,7 +312,7 @@ final class DoctorTest {
         ClusterChecks.checkBookies(
                 List.of(new ClusterAdmin.Bookie("b3", Optional.of(unreachable), false)), two, findings);
         assertFinding(Level.PROBLEM, "bookie", "b3 is unreachable at " + unreachable);
-        ClusterChecks.reportMissingBookies(List.of("b4", "b5"), Set.of("b4"), findings);
+        ClusterChecks.reportMissingBookies(List.of("b4", "b5"), Set.of("b4"), id -> id, findings);
         assertFinding(Level.WARNING, "bookie", "b5 is not running");
         assertFinding(Level.PROBLEM, "bookie", "b4 is not running");
         NodeInfo node =

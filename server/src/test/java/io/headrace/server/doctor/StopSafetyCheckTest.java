@@ -2,6 +2,7 @@
 package io.headrace.server.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.Role;
@@ -76,7 +77,7 @@ final class StopSafetyCheckTest {
         assertThat(obstacles()).isEmpty();
         assertThat(obstacles("10.0.0.2")).isEmpty();
         assertThat(obstacles("m1", "m2")).contains("without m1 and m2");
-        assertThat(obstacles("m9")).contains("use one of m1, m2, m3");
+        assertThatThrownBy(() -> obstacles("m9")).hasMessageContaining("use one of m1, m2, m3");
     }
 
     @Test

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class BookieHealthServerTest {
     private final List<String> problems = new CopyOnWriteArrayList<>();
-    private final BookieHealthServer server =
-            new BookieHealthServer(() -> new BookieReport("bookie-1", List.copyOf(problems), 1_500, 0, 2, 30));
+    private final BookieHealthServer server = new BookieHealthServer(
+            () -> new BookieReport("bookie-1", Optional.of("west"), List.copyOf(problems), 1_500, 0, 2, 30));
 
     @AfterEach
     void tearDown() throws InterruptedException {
@@ -43,7 +43,7 @@ final class BookieHealthServerTest {
         assertThat(get(client, base + "/health/ready")).startsWith("200");
 
         problems.add("the bookie is read-only");
-        assertThat(get(client, base + "/health")).startsWith("503").contains("bookie-1", "read-only");
+        assertThat(get(client, base + "/health")).startsWith("503").contains("bookie-1", "west", "read-only");
         assertThat(get(client, base + "/health/live")).startsWith("200");
         assertThat(get(client, base + "/metrics"))
                 .contains("headrace_bookie_ready 0.0", "headrace_disk_sync_seconds 1.5");

@@ -59,7 +59,7 @@ public final class PrometheusAlerts {
                     "max by (bookie, address) (" + value(Metric.BOOKIE_SUSPECT) + ") > 0",
                     "1m",
                     false,
-                    "The bookie at {{ $labels.address }} is slow or unresponsive; check that machine"),
+                    "The bookie at {{ $labels.address }} is slow, unresponsive or stopped; check that machine"),
             new Rule(
                     "HeadraceReaderLagHigh",
                     value(Metric.READER_GROUP_LAG_SECONDS) + " > 900",

@@ -24,8 +24,8 @@ final class BookieMonitor implements AutoCloseable {
     /** A healthy report is confirmed once after this time, because nodes notice a lost bookie at different times. */
     private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Misplaced ledgers can remain for as long as their log is idle. */
-    private static final long MISPLACED_NANOS = TimeUnit.MINUTES.toNanos(10);
+    /** Misplaced ledgers and stopped bookies can remain for a long time, and disappear without a registration change. */
+    private static final long LASTING_FAULT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** The pause after an unhealthy report, as a multiple of the time that it took to build. */
     private static final int PAUSE_RATIO = 5;
@@ -69,7 +69,9 @@ final class BookieMonitor implements AutoCloseable {
             } else if (hasChanged || !report.equals(Optional.of(current))) {
                 pauseNanos = CONFIRMATION_NANOS;
             } else {
-                pauseNanos = current.misplaced().isEmpty() ? Long.MAX_VALUE : MISPLACED_NANOS;
+                pauseNanos = current.misplaced().isEmpty() && current.stopped().isEmpty()
+                        ? Long.MAX_VALUE
+                        : LASTING_FAULT_NANOS;
             }
             logAwaited(current);
             report = Optional.of(current);

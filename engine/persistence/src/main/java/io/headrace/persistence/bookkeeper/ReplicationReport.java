@@ -51,6 +51,13 @@ public record ReplicationReport(
             "start that bookie, or run headrace cluster recover to continue without it. That loses"
                     + " the latest acknowledged events if the disk of a running bookie was rolled back or lost synced writes";
 
+    /** Returns the IDs of the bookies that are not running, and either hold ledgers or have not been declared lost. */
+    public List<String> stopped() {
+        return addresses.keySet().stream()
+                .filter(bookie -> !writable.contains(bookie) && !readOnly.contains(bookie))
+                .toList();
+    }
+
     /** Returns a bookie's ID and last known address, for messages. */
     public String describe(String bookie) {
         return bookie + " at " + addressOf(bookie);

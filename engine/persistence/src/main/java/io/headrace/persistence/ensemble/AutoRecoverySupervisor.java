@@ -64,6 +64,9 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         try {
             Map<String, String> published = BookieRackMapping.readPublished(metadata);
             if (running == null || hasTerminated.get() || !published.equals(racks)) {
+                if (hasTerminated.get()) {
+                    LOG.info("Restarting AutoRecovery");
+                }
                 stop();
                 racks = published;
                 start();

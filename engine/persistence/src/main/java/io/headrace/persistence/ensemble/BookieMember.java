@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -193,7 +194,7 @@ public final class BookieMember implements AutoCloseable {
         DiskProbe disk = DiskProbe.start(options.directory());
         shutdownActions.push(disk::close);
         BookieIdentityCheck.install(bookie, requests -> initializeConnection(requests, lease, disk));
-        reporter = () -> report(conf.getBookieId(), bookie.getBookie(), lease, disk);
+        reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk);
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         shutdownActions.push(() -> integrity.stop(() -> {
             boolean wasRunning = bookie.isRunning();
@@ -229,7 +230,8 @@ public final class BookieMember implements AutoCloseable {
         return Objects.requireNonNull(reporter).get();
     }
 
-    private static BookieReport report(String id, Bookie bookie, BookieLease lease, DiskProbe disk) {
+    private static BookieReport report(
+            String id, Optional<String> zone, Bookie bookie, BookieLease lease, DiskProbe disk) {
         var storage = (GuardedLedgerStorage) bookie.getLedgerStorage();
         int unverified = storage.unverified().size();
         List<String> problems = new ArrayList<>();
@@ -244,7 +246,7 @@ public final class BookieMember implements AutoCloseable {
             problems.add("ledgers not verified yet: " + unverified);
         }
         return new BookieReport(
-                id, problems, disk.latencyMillis(), unverified, storage.addedEntries(), storage.addedBytes());
+                id, zone, problems, disk.latencyMillis(), unverified, storage.addedEntries(), storage.addedBytes());
     }
 
     private static EmbeddedServer build(ServerConfiguration conf, BookieOptions options) throws Exception {

@@ -2,6 +2,7 @@
 package io.headrace.persistence.ensemble;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The state of a running bookie, as the bookie itself sees it.
@@ -13,4 +14,10 @@ import java.util.List;
  * @param addedBytes their total size
  */
 public record BookieReport(
-        String id, List<String> problems, long syncMillis, int unverifiedLedgers, long addedEntries, long addedBytes) {}
+        String id,
+        Optional<String> zone,
+        List<String> problems,
+        long syncMillis,
+        int unverifiedLedgers,
+        long addedEntries,
+        long addedBytes) {}
