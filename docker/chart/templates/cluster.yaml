@@ -34,9 +34,12 @@
     "environment" $security "container" (dict "command" (list "bash" "-c") "readinessProbe" $probe)
     "disk" $cluster.zookeeper.disk "resources" $cluster.zookeeper.resources "image" $cluster.zookeeper.image) }}
 ---
+{{- /* Updates and evictions continue once the bookie has verified its ledgers. Version 0.3.0 has no HTTP port (status 7). */}}
+{{- $verified := "curl -fsSk https://127.0.0.1:3180/health/ready || { [ $? = 7 ] && </dev/tcp/127.0.0.1/3181; }" }}
+{{- $probe = dict "exec" (dict "command" (list "bash" "-c" $verified)) "periodSeconds" 5 "timeoutSeconds" 5 }}
 {{ include "pods" (dict "root" . "part" "bookie" "count" $cluster.bookies.count
     "command" (list "bookie" "--data" "bookie" "--host" "0.0.0.0" "--advertised-host" "$(POD)")
-    "environment" $security "container" (dict "readinessProbe" (dict "tcpSocket" (dict "port" 3181)))
+    "environment" $security "container" (dict "readinessProbe" $probe)
     "disk" $cluster.bookies.disk "resources" $cluster.bookies.resources "image" $cluster.bookies.image) }}
 ---
 {{- $command := list "server" "--data" "node" "--node" "$(POD)" "--host" "0.0.0.0" "--bookies" $cluster.copies "--tier2" $cluster.tier2
@@ -51,6 +54,39 @@
 {{- with $cluster.tier2Secret }}{{ $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" .))) }}{{ end }}
 {{ include "pods" (dict "root" . "part" "node" "count" $cluster.nodes.count "command" $command "environment" $security
     "container" $container "disk" $cluster.nodes.disk "resources" $cluster.nodes.resources) }}
+---
+# Rejects an upgrade while the cluster cannot lose a pod. To repair such a cluster, upgrade with --no-hooks.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ .Release.Name }}-safe-to-stop
+  annotations: {helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, seccompProfile: {type: RuntimeDefault}, fsGroup: 10001}
+      containers:
+        - name: headrace
+          image: {{ .Values.image }}
+          imagePullPolicy: {{ .Values.imagePullPolicy }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          args: [cluster, safe-to-stop, --wait, 2min, --zookeeper, {{ join "," $zookeeper | quote }}, --cluster-certificate, /security/cluster.pem]
+          resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            - {name: security, mountPath: /security, readOnly: true}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        - name: security
+          secret:
+            secretName: {{ $cluster.secret }}
+            defaultMode: 0440
+            items: [{key: cluster.pem, path: cluster.pem}, {key: authority.pem, path: authority.pem}]
 {{- range $part := list "zookeeper" "bookie" "node" }}
 ---
 # Ensures that Kubernetes nodes are drained one at a time.
