@@ -115,6 +115,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
 
     private ClusterView view = ClusterView.EMPTY;
     private Map<String, String> targets = Map.of();
+    private NodeCondition lastCondition = new NodeCondition(Set.of(), Set.of(), Set.of());
     private boolean shuttingDown;
 
     /**
@@ -192,7 +193,11 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
                 }
             });
             rejected.values().removeIf(checks -> checks <= 0);
+            lastCondition = condition;
             updateEvacuation(condition.faults());
+            if (!condition.faults().isEmpty()) {
+                reconcile();
+            }
             registry.reject(
                     partitionsByRole.values().stream()
                             .flatMap(List::stream)
@@ -209,7 +214,6 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             LOG.warn(
                     "Moving all partitions to other nodes, because this node {}",
                     faults.stream().sorted().map(NodeFault::description).collect(Collectors.joining(" and ")));
-            reconcile();
         } else if (wasEvacuating && !evacuation.isEvacuating()) {
             LOG.info("This node accepts partitions again");
         }
@@ -274,12 +278,19 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             if (!shuttingDown && nodeId.equals(target) && !view.owners().containsKey(partition)) {
                 claim(partition);
             }
-        } else if (ownership.isOpen() && evacuation.isEvacuating() && target != null && !target.equals(nodeId)) {
-            abandon(partition, ownership, "this node cannot serve partitions");
+        } else if (ownership.isOpen() && target != null && !target.equals(nodeId) && cannotServe(partition)) {
+            abandon(partition, ownership, "this node cannot serve the partition");
         } else if (ownership.state == State.OPEN
                 && (shuttingDown || (!ownership.handoverFailed && shouldMove(target)))) {
             handOver(partition, ownership);
         }
+    }
+
+    /** Such a partition must not queue behind handovers, which may be waiting for the failed storage. */
+    private boolean cannotServe(String partition) {
+        return evacuation.isEvacuating()
+                || (lastCondition.faults().contains(NodeFault.STORAGE)
+                        && !lastCondition.localState().contains(partition));
     }
 
     /**

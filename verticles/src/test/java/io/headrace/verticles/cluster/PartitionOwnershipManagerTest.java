@@ -217,6 +217,26 @@ final class PartitionOwnershipManagerTest {
         }
     }
 
+    /** The first node to return after all sessions were lost holds every partition, and its handovers hang. */
+    @Test
+    void releasesUnavailablePartitionsWhileHandoversWaitForStorage() {
+        ClusterSimulation cluster = new ClusterSimulation(1);
+        Member first = cluster.startNode("a");
+        cluster.settle();
+        first.isStorageHung = true;
+        Member second = cluster.startNode("b");
+        cluster.run();
+        Set<String> foreign = new TreeSet<>(first.open.keySet());
+        foreign.removeAll(first.hungDrains);
+
+        first.manager.check(new NodeCondition(Set.of(NodeFault.STORAGE), Set.of(), first.hungDrains));
+        second.manager.check(new NodeCondition(Set.of(NodeFault.STORAGE), Set.of(), foreign));
+        cluster.run();
+
+        assertThat(first.hungDrains).hasSize(ClusterSimulation.MOVES);
+        assertThat(second.open.keySet()).isEqualTo(foreign);
+    }
+
     /** The simulated nodes, registry and in-flight messages. */
     private static final class ClusterSimulation {
         static final int MOVES = 2;
@@ -448,6 +468,9 @@ final class PartitionOwnershipManagerTest {
         /** Number of upcoming drain attempts that will fail. */
         int failures;
 
+        boolean isStorageHung;
+        final Set<String> hungDrains = new TreeSet<>();
+
         /** Deferred close operations; null if closes are not deferred. */
         @Nullable
         List<Runnable> closing;
@@ -499,6 +522,10 @@ final class PartitionOwnershipManagerTest {
 
         @Override
         public void drain(String partition, boolean mayStayOpen, Consumer<Boolean> drained) {
+            if (isStorageHung) {
+                hungDrains.add(partition);
+                return;
+            }
             boolean fails = failures > 0;
             if (fails) {
                 failures--;
