@@ -2,6 +2,7 @@
 
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
+import io.headrace.client.EventConsumer;
 import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
@@ -40,7 +41,7 @@ public final class ConsumerBenchmark {
                 case "acks" -> acknowledgements();
                 case "handlers" -> handlers();
                 case "failover" -> failover(args[0]);
-                case "member" -> reader(client.readerGroups(SCOPE).group(args[2]), "victim").handle(event -> Completable.complete()).blockingAwait();
+                case "member" -> reader(client.readerGroups(SCOPE).group(args[2]), "victim").handle(event -> Completable.complete()).completion().blockingAwait();
                 default -> throw new IllegalArgumentException("unknown measurement " + args[1]);
             }
         }
@@ -89,7 +90,7 @@ public final class ConsumerBenchmark {
     private static void acknowledgements() {
         for (int pass = 0; pass < 3; pass++) {
             double acks = eventsPerSecond("small", SMALL_EVENTS, reader -> reader.deliveries().doOnNext(Delivery::ack).ignoreElements());
-            double handled = eventsPerSecond("small", SMALL_EVENTS, reader -> reader.handle(event -> Completable.complete()));
+            double handled = eventsPerSecond("small", SMALL_EVENTS, reader -> reader.handle(event -> Completable.complete()).completion());
             // The earlier passes warm up the JVM.
             if (pass == 2) {
                 print("deliveries() with ack(), events/s", acks);
@@ -105,7 +106,7 @@ public final class ConsumerBenchmark {
                 .concatMapCompletable(delivery -> Completable.timer(10, TimeUnit.MILLISECONDS).doOnComplete(delivery::ack))));
         print("10 ms handler, concurrency 256, events/s", eventsPerSecond("keyed", KEYED_EVENTS, reader -> reader
                 .with(ConsumerOptions.defaults().withConcurrency(256))
-                .handle(event -> Completable.timer(10, TimeUnit.MILLISECONDS))));
+                .handle(event -> Completable.timer(10, TimeUnit.MILLISECONDS)).completion()));
     }
 
     /** Joins a group whose only member is another process, and then kills that process. */
@@ -124,13 +125,12 @@ public final class ConsumerBenchmark {
         try {
             secondsUntil(() -> group.distribution().blockingGet().segments().getOrDefault("victim", 0) == 4);
             Set<String> read = ConcurrentHashMap.newKeySet();
-            Disposable reading = reader(group, "survivor")
-                    .handle(event -> Completable.fromAction(() -> read.add(event.pointer().segment())))
-                    .subscribe();
+            EventConsumer reading = reader(group, "survivor")
+                    .handle(event -> Completable.fromAction(() -> read.add(event.pointer().segment())));
             print("New member reads its share, seconds", secondsUntil(() -> read.size() == 2));
             victim.destroyForcibly();
             print("Segments of a killed member are read again, seconds", secondsUntil(() -> read.size() == 4));
-            reading.dispose();
+            reading.close().blockingAwait();
         } finally {
             victim.destroyForcibly();
             writing.dispose();

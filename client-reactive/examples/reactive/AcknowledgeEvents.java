@@ -14,7 +14,7 @@ import java.net.URI;
 public class AcknowledgeEvents {
     static void consume(ReaderGroup group) {
         group.reader("pod-1", Serializers.utf8()).deliveries()
-                .take(3) // leaves the group after the third event
+                .take(2) // leaves the group after the second event
                 .doOnNext(delivery -> System.out.println("pod-1 received " + delivery.value()))
                 .filter(delivery -> !delivery.value().equals("tea"))
                 .doOnNext(Delivery::ack)

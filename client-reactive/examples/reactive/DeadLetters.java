@@ -23,10 +23,11 @@ public class DeadLetters {
                         .withRetry(RetryPolicy.attempts(3))
                         .withFailurePolicy(FailurePolicy.deadLetter(failed)))
                 .handle(event -> Completable.fromAction(() -> System.out.println("billed " + event.value())))
+                .completion()
                 .blockingAwait();
         client.reader(failed, Serializers.utf8()).events().take(1).blockingForEach(event -> {
             DeadLetter letter = DeadLetter.of(event).orElseThrow();
-            System.out.println(event.value() + " at offset " + letter.origin().offset() + " failed " + letter.attempts() + " times");
+            System.out.println(event.value() + " at offset " + letter.origin().offset() + " failed after " + letter.attempts() + " attempt");
         });
     }
 

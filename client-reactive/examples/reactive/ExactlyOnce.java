@@ -16,6 +16,7 @@ public class ExactlyOnce {
         group.reader("pod-1", Serializers.utf8())
                 .transform(invoices, Serializers.utf8(), event ->
                         Flowable.just(StreamRecord.from(event).withValue("invoice for " + event.value())))
+                .completion()
                 .blockingAwait();
         client.reader(invoices, Serializers.utf8()).events().take(2).blockingForEach(event -> System.out.println(event.value()));
     }

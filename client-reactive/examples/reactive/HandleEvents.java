@@ -17,6 +17,7 @@ public class HandleEvents {
         group.reader("pod-1", Serializers.utf8())
                 .handle(event -> Completable.timer(event.key().orElseThrow().equals("ada") ? 1_000 : 0, TimeUnit.MILLISECONDS)
                         .doOnComplete(() -> System.out.println("billed " + event.value())))
+                .completion()
                 .blockingAwait();
     }
 

@@ -1,6 +1,7 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import { type ClientOptions, Connection } from './connection.js'
+import { Consumer, type ConsumerOptions, type Handler } from './consumer.js'
 import { GroupReader, type JoinOptions } from './group.js'
 import { Producer, type ProducerOptions } from './producer.js'
 import { type SubscribeOptions, Subscription } from './subscription.js'
@@ -19,7 +20,12 @@ export class HeadraceClient {
     return new Subscription(this.#connection, stream, { ...options })
   }
 
-  /** Joins the reader group `scope/group`. */
+  /** Joins the reader group `scope/group`, and calls a handler for each event: concurrently, but in order for each key. */
+  handle(group: string, handler: Handler, options: ConsumerOptions = {}): Consumer {
+    return new Consumer(this.#connection, group, handler, options)
+  }
+
+  /** Joins the reader group `scope/group`, for a loop that answers each delivery itself. */
   join(group: string, options: JoinOptions = {}): GroupReader {
     return new GroupReader(this.#connection, group, options)
   }
@@ -29,7 +35,7 @@ export class HeadraceClient {
     return new Producer(this.#connection, stream, { ...options })
   }
 
-  /** Ends all iterations, rejects unacknowledged events and closes the socket. */
+  /** Ends all iterations, rejects unacknowledged events, and closes the socket once all consumers have drained. */
   close(): void {
     this.#connection.close()
   }

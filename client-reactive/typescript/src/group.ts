@@ -1,12 +1,12 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import type { Connection } from './connection.js'
+import { type Delivery, isStaleAnswer, toDelivery } from './delivery.js'
 import type { HeadraceError } from './errors.js'
-import type { StreamEvent } from './events.js'
 import { type Message, randomName } from './protocol.js'
 import { Reader, type ReaderOptions } from './reader.js'
 
-export interface JoinOptions extends ReaderOptions {
+export interface MemberOptions {
   /** Creates the group with these streams, as `scope/stream`, if it does not exist. */
   streams?: string[]
   /** Where a new group starts (default `earliest`). */
@@ -15,30 +15,23 @@ export interface JoinOptions extends ReaderOptions {
   reader?: string
   /** The seconds of silence after which other readers take over, 2 to 600 (default 10). */
   sessionTimeout?: number
-  /** The attempts for each event (default 5). */
+  /** The seconds within which each delivery must be answered (default 300). */
+  ackTimeout?: number
+  /** Whether an event waits until the previous one with its key has been acknowledged (default true). */
+  keyOrder?: boolean
+  /** The attempts for each event (default 20, in about six minutes). */
   maxAttempts?: number
   /** What happens after the last attempt (default `fail`). */
   onFailure?: 'fail' | 'skip' | 'deadLetter'
   deadLetterStream?: string
 }
 
-/** An event that must be answered. Only the first answer counts. If it is lost, the group delivers the event again. */
-export interface Delivery extends StreamEvent {
-  stream: string
-  /** Starts at 1. */
-  attempt: number
-  /** Marks the event as processed. */
-  ack(): void
-  /** Counts a failed attempt. */
-  nack(error?: unknown): void
-}
-
-const MAX_ERROR_CHARACTERS = 1000
+export interface JoinOptions extends MemberOptions, ReaderOptions {}
 
 /** Yields this reader's share of a group's events, at least once. Rejoins under the same name after a failure. */
 export class GroupReader extends Reader<Delivery> {
   readonly #request: { op: string; group: string } & JoinOptions
-  #buffer: Delivery[] = []
+  readonly #buffer = new Map<string, Delivery>()
 
   constructor(
     connection: Connection,
@@ -55,27 +48,18 @@ export class GroupReader extends Reader<Delivery> {
   }
 
   protected override receive(message: Message): void {
-    // A stale answer does not end the membership, and its event is delivered again.
-    const isStaleAnswer = message.op === 'error' && message.field === 'delivery'
     if (message.op === 'event') {
-      this.#buffer.push(this.#toDelivery(message))
-    } else if (!isStaleAnswer) {
-      super.receive(message)
-    }
-  }
-
-  #toDelivery({ op: _, id, delivery, ...event }: Message): Delivery {
-    let isAnswered = false
-    const answer = (op: string, error?: string) => {
-      if (!isAnswered && id === this.id) {
-        isAnswered = true
-        this.connection.send({ op, id, delivery, error })
+      this.#buffer.set(
+        message.delivery,
+        toDelivery(message, answer => answer.id === this.id && this.connection.send(answer))
+      )
+    } else if (message.op === 'recall') {
+      this.#buffer.get(message.delivery)?.release()
+      if (this.#buffer.delete(message.delivery)) {
+        this.returnPermit()
       }
-    }
-    return {
-      ...(event as Delivery),
-      ack: () => answer('ack'),
-      nack: error => answer('nack', String(error || 'processing failed').slice(0, MAX_ERROR_CHARACTERS))
+    } else if (!isStaleAnswer(message)) {
+      super.receive(message)
     }
   }
 
@@ -86,10 +70,12 @@ export class GroupReader extends Reader<Delivery> {
   }
 
   protected take(): Delivery | undefined {
-    return this.#buffer.shift()
+    const [oldest] = this.#buffer
+    this.#buffer.delete(oldest?.[0])
+    return oldest?.[1]
   }
 
   protected discard(): void {
-    this.#buffer = []
+    this.#buffer.clear()
   }
 }

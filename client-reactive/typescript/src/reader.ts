@@ -93,7 +93,7 @@ export abstract class Reader<T> implements AsyncIterableIterator<T> {
     while (!this.#signal?.aborted) {
       const value = this.take()
       if (value !== undefined) {
-        this.#returnPermit()
+        this.returnPermit()
         return { done: false, value }
       }
       if (this.#end?.error) {
@@ -107,7 +107,7 @@ export abstract class Reader<T> implements AsyncIterableIterator<T> {
     return { done: true, value: undefined }
   }
 
-  #returnPermit(): void {
+  protected returnPermit(): void {
     if (this.id && ++this.#usedPermits >= this.#prefetch / 2) {
       this.connection.send({ op: 'permit', id: this.id, permits: this.#usedPermits })
       this.#usedPermits = 0

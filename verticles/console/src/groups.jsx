@@ -252,7 +252,7 @@ function Reset({ path, full, refresh }) {
           <Form
             button="Reset the group"
             isCritical
-            confirmation={`Reset ${full}? Its readers will be stopped and must rejoin.`}
+            confirmation={`Reset ${full}? Pravega readers must then be restarted.`}
             action={async () => {
               await post(`${path}/reset`, { to: plan.place })
               clear()

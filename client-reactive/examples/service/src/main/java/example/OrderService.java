@@ -2,8 +2,9 @@
 package example;
 
 import io.headrace.client.ClientOptions;
-import io.headrace.client.ClosedException;
 import io.headrace.client.Event;
+import io.headrace.client.EventConsumer;
+import io.headrace.client.EventHandler;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -12,7 +13,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
-import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -33,6 +33,7 @@ public class OrderService extends VerticleBase {
     private static final StreamName ORDERS = StreamName.of("shop/orders");
 
     private EventWriter<JsonObject> writer;
+    private EventConsumer consumer;
     private HttpServer server;
 
     @Override
@@ -51,12 +52,19 @@ public class OrderService extends VerticleBase {
                 .flatMap(created -> client.administration()
                         .createStream(ORDERS, StreamConfiguration.fixed(2).withFormat(StreamFormat.RECORDS)))
                 .flatMap(created -> groups.create("shipping", ReaderGroupConfiguration.of(ORDERS)));
-        return Future.fromCompletionStage(setUp.toCompletionStage(), context)
-                .onSuccess(created -> groups.group("shipping")
-                        .reader(UUID.randomUUID().toString(), Serializers.jsonObject())
-                        .handle(this::ship)
-                        .subscribe(() -> LOG.info("The stream has ended"), this::onConsumerFailed))
-                .compose(created -> server.listen(config().getInteger("port", 8080), "127.0.0.1"));
+        return Future.fromCompletionStage(setUp.toCompletionStage(), context).compose(created -> {
+            consumer = groups.group("shipping")
+                    .reader(UUID.randomUUID().toString(), Serializers.jsonObject())
+                    .handle(EventHandler.ofFuture(this::ship));
+            consumer.completion().subscribe(() -> LOG.info("Stopped shipping orders"), this::onConsumerFailed);
+            return server.listen(config().getInteger("port", 8080), "127.0.0.1");
+        });
+    }
+
+    /** Finishes the orders in progress before Vert.x closes this verticle's resources. */
+    @Override
+    public Future<?> stop() {
+        return Future.fromCompletionStage(consumer.close().toCompletionStage(null), context);
     }
 
     /** Responds once the order is durable. Orders of one customer keep their order. */
@@ -73,17 +81,13 @@ public class OrderService extends VerticleBase {
     }
 
     /** The order is acknowledged when the reply arrives, and retried if the request fails. */
-    private Completable ship(Event<JsonObject> order) {
-        return Completable.fromCompletionStage(vertx.eventBus().request("shipping", order.value()).toCompletionStage());
+    private Future<?> ship(Event<JsonObject> order) {
+        return vertx.eventBus().request("shipping", order.value());
     }
 
     private void onConsumerFailed(Throwable cause) {
-        if (cause instanceof ClosedException) {
-            LOG.info("Stopped shipping orders: {}", cause.getMessage());
-        } else {
-            LOG.error("Cannot ship orders", cause);
-            vertx.undeploy(deploymentID());
-        }
+        LOG.error("Cannot ship orders", cause);
+        vertx.undeploy(deploymentID());
     }
 
     public int port() {

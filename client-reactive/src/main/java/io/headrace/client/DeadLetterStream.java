@@ -2,6 +2,7 @@
 package io.headrace.client;
 
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
+import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupState;
 import io.headrace.client.internal.group.ReaderGroupAdmin;
@@ -110,7 +111,9 @@ public final class DeadLetterStream {
         // Each replay has its own name, so that concurrent ones share the segments instead of repeating each other's
         // work.
         GroupReader<byte[]> reader = group.reader("replay-" + UUID.randomUUID(), Serializers.bytes())
-                .with(ReaderOptions.defaults().withSkipTruncated(true));
+                .with(ReaderOptions.defaults().withSkipTruncated(true))
+                // The replayer is sequential, and must leave no gaps.
+                .with(ConsumerOptions.defaults().withKeyOrder(false));
         return endCut(group)
                 .flatMapCompletable(end -> administration.tail(stream).flatMapCompletable(tail -> replayer.replay(
                                 reader.deliveries())
@@ -137,7 +140,9 @@ public final class DeadLetterStream {
     }
 
     private ReaderGroupConfiguration range(Optional<StreamCut> from, StreamCut to) {
-        return ReaderGroupConfiguration.of(stream).withStream(stream, new Bounds(from, Optional.of(to)));
+        return ReaderGroupConfiguration.of(stream)
+                .withRetention(Retention.NONE)
+                .withStream(stream, new Bounds(from, Optional.of(to)));
     }
 
     /** Uses the readers' state, because the controller's configuration is ahead of it after an interrupted reset. */

@@ -3,8 +3,8 @@ package io.headrace.client;
 
 /**
  * One attempt to deliver an event to a member of a reader group; see {@link GroupReader#deliveries}. The subscriber
- * must call either {@link #ack} or {@link #nack} exactly once, within {@link ConsumerOptions#ackTimeout}. Deliveries may
- * be acknowledged in any order and from any thread.
+ * must call one of {@link #ack}, {@link #nack} and {@link #release} within {@link ConsumerOptions#ackTimeout}.
+ * Deliveries may be acknowledged in any order and from any thread.
  */
 public interface Delivery<T> {
 
@@ -16,16 +16,15 @@ public interface Delivery<T> {
         return event().value();
     }
 
-    /** Returns the attempt number, starting at 1. The count restarts when the segment moves to another member. */
+    /** Returns the attempt number, starting at 1. It includes the failures that previous members have stored. */
     int attempt();
 
     /**
-     * Marks the event as processed. The group's position in a segment advances to the first unacknowledged event, and
-     * is stored within {@link ConsumerOptions#commitInterval}.
+     * Marks the event as processed. The acknowledgement is stored within {@link ConsumerOptions#commitInterval}.
      *
      * @return false if the delivery is stale because the membership has ended. The acknowledgement then has no effect,
      *     and the event is delivered again.
-     * @throws IllegalStateException if {@code ack} or {@code nack} has already been called
+     * @throws IllegalStateException if the delivery has already been answered
      */
     boolean ack();
 
@@ -33,9 +32,27 @@ public interface Delivery<T> {
      * Reports that processing failed. The event is delivered again according to {@link ConsumerOptions#retry}. After the
      * last attempt, {@link ConsumerOptions#onFailure} applies.
      *
-     * @param cause the error to report or to record in the dead letter
+     * @param cause the error to report or to record in the dead letter; see also {@link HandlerException}
      * @return false if the delivery is stale; see {@link #ack}
-     * @throws IllegalStateException if {@code ack} or {@code nack} has already been called
+     * @throws IllegalStateException if the delivery has already been answered
      */
     boolean nack(Throwable cause);
+
+    /**
+     * Returns an event whose processing has not started. It is delivered again, and no attempt is counted.
+     *
+     * @return false if the delivery is stale; see {@link #ack}
+     * @throws IllegalStateException if the delivery has already been answered
+     */
+    boolean release();
+
+    /** Restarts this delivery's {@link ConsumerOptions#ackTimeout}. */
+    void extendTimeout();
+
+    /**
+     * Sets the action to run if the group needs this delivery back, because its segment is moving or the membership has
+     * ended. A subscriber that queues deliveries should then {@link #release} it, unless processing has started. The
+     * action runs at most once, on the client's event loop or within this call, and must not block.
+     */
+    void onRecall(Runnable action);
 }

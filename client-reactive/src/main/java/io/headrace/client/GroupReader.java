@@ -3,8 +3,9 @@ package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupConsumer;
-import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -12,17 +13,17 @@ import java.util.function.Supplier;
  * is delivered at least once. Immutable and thread-safe.
  *
  * <pre>{@code
- * Completable consuming = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
+ * EventConsumer consumer = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
  * }</pre>
  *
- * <p><b>Membership.</b> The reader is a member for the duration of a subscription, which completes when the group has
- * reached its end cuts or the end of its sealed streams. When the subscription ends for any reason, the reader leaves,
- * and other members resume at its first unprocessed event. If the process crashes or loses connectivity, they resume
- * at its last commit after {@link ConsumerOptions#sessionTimeout}.
+ * <p><b>Membership.</b> The reader is a member for the life of an {@link EventConsumer} or a subscription, which
+ * completes when the group has reached its end cuts or the end of its sealed streams. When it ends for any reason, the
+ * reader leaves, and other members receive its unprocessed events. If the process crashes or loses connectivity, they
+ * resume at its last commit after {@link ConsumerOptions#sessionTimeout}.
  *
- * <p>A new subscription replaces any member with the same name, in this or another process. A subscription fails with
- * {@link ClosedException} if it is replaced or marked offline, or if the group is reset. A reader that has joined once
- * rejoins automatically after an outage or an expired session, except with {@link #eventsAndCheckpoints}.
+ * <p>A new member replaces any member with the same name, in this or another process. A member fails with
+ * {@link ClosedException} if it is replaced or marked offline. A reader that has joined once rejoins automatically after
+ * an outage, an expired session or a reset, except with {@link #eventsAndCheckpoints}.
  *
  * <p><b>Deleted data.</b> If unread data is deleted, a reader fails once with {@link TruncatedException}, regardless of
  * the amount. The next reader resumes from the oldest retained events, even if the stream was deleted and recreated.
@@ -39,6 +40,7 @@ public final class GroupReader<T> {
     private final Serializer<T> serializer;
     private final ReaderOptions readerOptions;
     private final ConsumerOptions options;
+    private final Consumer<Set<String>> assignmentListener;
 
     GroupReader(
             Supplier<LoopResources> resources,
@@ -46,36 +48,60 @@ public final class GroupReader<T> {
             String name,
             Serializer<T> serializer,
             ReaderOptions readerOptions,
-            ConsumerOptions options) {
+            ConsumerOptions options,
+            Consumer<Set<String>> assignmentListener) {
         this.resources = resources;
         this.group = group;
         this.name = name;
         this.serializer = serializer;
         this.readerOptions = readerOptions;
         this.options = options;
+        this.assignmentListener = assignmentListener;
     }
 
     /** Returns a copy of this reader with the given options for fetching data. */
     public GroupReader<T> with(ReaderOptions newOptions) {
-        return new GroupReader<>(resources, group, name, serializer, newOptions, options);
+        return new GroupReader<>(resources, group, name, serializer, newOptions, options, assignmentListener);
     }
 
     /** Returns a copy of this reader with the given options for sessions, concurrency and failures. */
     public GroupReader<T> with(ConsumerOptions newOptions) {
-        return new GroupReader<>(resources, group, name, serializer, readerOptions, newOptions);
+        return new GroupReader<>(resources, group, name, serializer, readerOptions, newOptions, assignmentListener);
     }
 
     /**
-     * Calls a handler for each event, and acknowledges the event when the handler's result completes. Up to
+     * Returns a copy of this reader that reports each change of its segments, by qualified name. The listener runs on the
+     * handler's context, before the first event of a new segment. It receives an empty set when a session ends. Another
+     * member may already own a removed segment, so use the listener to drop cached state, not to write it.
+     */
+    public GroupReader<T> withAssignmentListener(Consumer<Set<String>> listener) {
+        return new GroupReader<>(resources, group, name, serializer, readerOptions, options, listener);
+    }
+
+    /**
+     * Starts a consumer that calls a handler for each event, and acknowledges the event when the result completes. Up to
      * {@link ConsumerOptions#concurrency} events are handled at a time. Events with the same key are handled one after
      * another, in write order, also across retries, scaling and rebalancing. If the stream stores no keys (see
      * {@link StreamFormat}), this applies to all events in a segment.
      *
-     * <p>A handler error, a timeout and a {@link DeserializationException} are failed attempts, to which
-     * {@link ConsumerOptions#retry} and {@link ConsumerOptions#onFailure} apply.
+     * <p>A handler error and a timeout are failed attempts, to which {@link ConsumerOptions#retry} and
+     * {@link ConsumerOptions#onFailure} apply; see also {@link HandlerException}. A {@link DeserializationException} is
+     * not retried.
      */
-    public Completable handle(EventHandler<T> handler) {
-        return Completable.defer(() -> consumer().handle(handler));
+    public EventConsumer handle(EventHandler<T> handler) {
+        return consumer().handle(handler);
+    }
+
+    /**
+     * Like {@link #handle}, but passes the available events to each call, without waiting for a batch to fill. Concurrent
+     * batches have no key in common. If a batch fails, each of its events is retried as a batch of one, and only those
+     * calls count as attempts.
+     *
+     * @param maxEvents the maximum size of a batch
+     * @throws IllegalArgumentException if {@code maxEvents} is less than 1
+     */
+    public EventConsumer handleBatches(int maxEvents, BatchHandler<T> handler) {
+        return consumer().handleBatches(ConsumerOptions.checkPositive("maxEvents", maxEvents), handler);
     }
 
     /**
@@ -88,9 +114,9 @@ public final class GroupReader<T> {
      *
      * @param output an existing stream; each record must be at most 8 MiB
      */
-    public <R> Completable transform(
+    public <R> EventConsumer transform(
             StreamName output, Serializer<R> outputSerializer, EventTransformer<T, R> transformer) {
-        return Completable.defer(() -> consumer().transform(output, outputSerializer, transformer));
+        return consumer().transform(output, outputSerializer, transformer);
     }
 
     /**
@@ -98,8 +124,8 @@ public final class GroupReader<T> {
      * Unacknowledged events are delivered again when this reader leaves. The subscription fails with
      * {@link ProcessingException} if a delivery is not answered within {@link ConsumerOptions#ackTimeout}.
      *
-     * <p>A {@link Delivery#nack} suspends the event's segment until the event is resolved, but cannot recall later
-     * events that have already been emitted. Use {@link #handle} if retries must preserve key order.
+     * <p>By default, an event is emitted only after the previous one with its key has been acknowledged; see
+     * {@link ConsumerOptions#keyOrder}. To process several events of a key together, use {@link #handleBatches}.
      */
     public Flowable<Delivery<T>> deliveries() {
         return Flowable.defer(() -> consumer().deliveries());
@@ -110,8 +136,8 @@ public final class GroupReader<T> {
      * counts as processed once the subscriber passes a later checkpoint, and emission is suspended until it does.
      * Segments move between members only at checkpoints. The retry and failure policies do not apply.
      *
-     * <p>If the session expires, the subscription fails with {@link UnavailableException}. The application should then
-     * restore its state from the last passed checkpoint and subscribe again.
+     * <p>If the session expires or the group is reset, the subscription fails with {@link UnavailableException}. The
+     * application should then restore its state from the last passed checkpoint and subscribe again.
      */
     public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
         return Flowable.defer(() -> consumer().eventsAndCheckpoints());
@@ -120,7 +146,14 @@ public final class GroupReader<T> {
     private GroupConsumer<T> consumer() {
         LoopResources loopResources = resources.get();
         return new GroupConsumer<>(
-                loopResources, group, name, serializer, readerOptions, options, new GroupConsumer.Streams() {
+                loopResources,
+                group,
+                name,
+                serializer,
+                readerOptions,
+                options,
+                assignmentListener,
+                new GroupConsumer.Streams() {
                     @Override
                     public Administration administration() {
                         return new Administration(loopResources);

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * once per verticle. Other applications use {@link #connect} and need only one instance. Thread-safe.
  */
 public final class HeadraceClient implements AutoCloseable {
-    private static final long CLOSE_TIMEOUT_SECONDS = 10;
+    private static final long CLOSE_TIMEOUT_SECONDS = 35;
 
     private final ClientLoopGroup loops;
     private final List<LoopResources> resources;
@@ -170,7 +170,8 @@ public final class HeadraceClient implements AutoCloseable {
 
     /**
      * Closes this client and all objects created from it. In-flight operations fail but may still have taken effect.
-     * Group readers leave their groups first, which can take up to three seconds.
+     * First, consumers {@linkplain EventConsumer#close finish their calls}, and group readers leave their groups, which
+     * can take three more seconds.
      */
     public Completable shutdown() {
         return loops.all().get(0).createCompletable(done -> loops.close()
@@ -178,7 +179,7 @@ public final class HeadraceClient implements AutoCloseable {
     }
 
     /**
-     * Performs a {@link #shutdown} and blocks for up to ten seconds until it completes. On any Vert.x event loop, only
+     * Performs a {@link #shutdown} and blocks for up to 35 seconds until it completes. On any Vert.x event loop, only
      * starts the shutdown and does not block.
      */
     @Override

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
@@ -118,7 +119,8 @@ public final class ReaderGroup {
                 reader,
                 serializer,
                 ReaderOptions.defaults(),
-                ConsumerOptions.defaults());
+                ConsumerOptions.defaults(),
+                segments -> {});
     }
 
     /** Emits the names of the current members. */
@@ -172,7 +174,8 @@ public final class ReaderGroup {
     /**
      * Declares a reader offline. Other readers take over its segments, resuming from the given position.
      *
-     * @param last the {@link Event#position} of the last event that the reader processed
+     * @param last the {@link Event#position} of the last event that the reader processed; all events before it in read
+     *     order count as processed, including those of other keys
      */
     public Completable readerOffline(String reader, Position last) {
         return loopResources.loop().completable(() -> control.markOffline(reader, Optional.of(last)));
@@ -238,16 +241,36 @@ public final class ReaderGroup {
     }
 
     /**
-     * Resets the group with a new configuration. All readers fail with {@link ClosedException} and must rejoin. Fails
-     * with {@link ConflictException} if ten consecutive attempts conflict with other changes to the group.
+     * Resets the group with a new configuration, which moves each stream to its start cut. Members get five seconds to
+     * finish their calls, and rejoin afterwards. Pravega readers and {@link GroupReader#eventsAndCheckpoints} fail
+     * instead. Fails with {@link ConflictException} if ten consecutive attempts conflict with other resets.
      */
     public Completable reset(ReaderGroupConfiguration settings) {
-        return loopResources.loop().completable(() -> control.reset(state -> settings));
+        return reset(settings, Set.of());
+    }
+
+    /**
+     * Like {@link #reset(ReaderGroupConfiguration)}, but keeps the position in some streams.
+     *
+     * @param unmoved the streams whose start cuts are ignored if the group already reads them
+     */
+    public Completable reset(ReaderGroupConfiguration settings, Set<StreamName> unmoved) {
+        Set<StreamName> copy = Set.copyOf(unmoved);
+        return loopResources.loop().completable(() -> control.reset(state -> settings, copy::contains));
+    }
+
+    /**
+     * Changes the group's streams or settings, and keeps the position in each stream that it already reads. Members
+     * rejoin, as after {@link #reset(ReaderGroupConfiguration)}. Fails with {@link ConflictException} if this would change
+     * an end cut that the group has not reached.
+     */
+    public Completable reconfigure(ReaderGroupConfiguration settings) {
+        return loopResources.loop().completable(() -> control.reset(state -> settings, stream -> true));
     }
 
     /**
      * Resets the group to a checkpoint. Streams not included in the checkpoint restart at their configured start
-     * position. All readers fail with {@link ClosedException} and must rejoin.
+     * position. Members rejoin, as after {@link #reset(ReaderGroupConfiguration)}.
      */
     public Completable resetTo(Checkpoint checkpoint) {
         return loopResources
@@ -257,7 +280,7 @@ public final class ReaderGroup {
 
     /**
      * Resets the group to the last completed checkpoint, or to the configured start positions if no checkpoint exists.
-     * All readers fail with {@link ClosedException} and must rejoin.
+     * Members rejoin, as after {@link #reset(ReaderGroupConfiguration)}.
      */
     public Completable resetToLastCheckpoint() {
         return loopResources

@@ -98,7 +98,7 @@ public record ReaderGroupConfiguration(
 
     /**
      * Returns a configuration that reads the given streams in full, with a 30-second checkpoint interval, a 3-second
-     * refresh interval, up to 3 concurrent checkpoints and no effect on retention.
+     * refresh interval, up to 3 concurrent checkpoints and the retention mode {@link Retention#BY_CHECKPOINT}.
      */
     public static ReaderGroupConfiguration of(StreamName... streams) {
         SortedMap<String, Bounds> all = new TreeMap<>();
@@ -106,7 +106,11 @@ public record ReaderGroupConfiguration(
             all.put(stream.toString(), Bounds.NONE);
         }
         return new ReaderGroupConfiguration(
-                all, DEFAULT_CHECKPOINT_INTERVAL, DEFAULT_REFRESH_INTERVAL, DEFAULT_MAX_CHECKPOINTS, Retention.NONE);
+                all,
+                DEFAULT_CHECKPOINT_INTERVAL,
+                DEFAULT_REFRESH_INTERVAL,
+                DEFAULT_MAX_CHECKPOINTS,
+                Retention.BY_CHECKPOINT);
     }
 
     /** Returns a copy with the given stream added, or with its bounds replaced if it is already present. */

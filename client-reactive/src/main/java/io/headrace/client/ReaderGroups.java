@@ -28,8 +28,8 @@ public final class ReaderGroups {
     /**
      * Creates a group. Emits false if it already exists with the same configuration, or fails with a
      * {@link ConflictException} that names the differences. Start cuts are not compared, so an application can call this
-     * at every start, also after the group has been reset. The default retention mode {@code NONE} also accepts a group
-     * with {@code BY_CHECKPOINT}, as created by the CLI, the console or a WebSocket, and leaves its mode unchanged.
+     * at every start, also after the group has been reset. If one retention mode is {@code NONE} and the other
+     * {@code BY_CHECKPOINT}, the group keeps its mode, and a warning is logged.
      *
      * @param name the group name; may contain letters, digits, dots and hyphens
      * @throws IllegalArgumentException if the name is invalid

@@ -48,6 +48,7 @@ final class ArchitectureTest {
 
     /** The Vert.x types that an application shares with the client. */
     private static final Set<String> APPLICATION_TYPES = Set.of(
+            "io.vertx.core.Future",
             "io.vertx.core.Vertx",
             "io.vertx.core.buffer.Buffer",
             "io.vertx.core.json.JsonObject",

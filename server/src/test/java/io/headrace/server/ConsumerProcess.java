@@ -52,11 +52,13 @@ final class ConsumerProcess {
                             throw new IllegalArgumentException("poison");
                         }
                         return handled.writeRecord(copy(event)).ignoreElement();
-                    });
+                    })
+                    .completion();
             Completable transforming = groups.group("transformer")
                     .reader(args[1], Serializers.utf8())
                     .with(options)
-                    .transform(OUTPUT, Serializers.utf8(), event -> Flowable.just(copy(event)));
+                    .transform(OUTPUT, Serializers.utf8(), event -> Flowable.just(copy(event)))
+                    .completion();
             Completable.mergeArray(handling, transforming).blockingAwait();
         }
     }

@@ -1,14 +1,19 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.pravega.client.stream.EventRead;
 import io.pravega.client.stream.EventStreamReader;
 import io.pravega.client.stream.EventStreamWriter;
 import io.pravega.client.stream.ReaderGroup;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -122,6 +127,34 @@ class MixedGroupTest {
         writing.get(HANG_SECONDS, TimeUnit.SECONDS);
         ReactiveGroupTest.assertReadOnceInOrder(700, pravegaEvents, reactive.values(), acknowledged);
         assertThat(ReactiveGroupTest.segmentsByName(group)).containsOnlyKeys("published", "reactive");
+    }
+
+    /** The failed attempt is stored in a commit, and the reset copies it into a snapshot. */
+    @Test
+    void readsGroupWhoseStateContainsFailedAttempts(Client client) throws Exception {
+        assumeThat(Server.isHeadrace()).as("requires WebSocket support").isTrue();
+        client.createStream(STREAM, 1);
+        client.createCheckpointedGroup("g", STREAM);
+        client.write(STREAM, "first", "second");
+        WebSocketGroupMember member = WebSocketGroupMember.join(client, "g", "socket");
+        member.acknowledge(member.take());
+        member.rejectAndLeave(member.take());
+        HttpRequest reset = HttpRequest.newBuilder(
+                        client.http().resolve("/v1/scopes/" + client.scope() + "/readergroups/g/reset"))
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString("{\"to\":\"current\"}"))
+                .build();
+        assertThat(HttpClient.newHttpClient()
+                        .send(reset, HttpResponse.BodyHandlers.discarding())
+                        .statusCode())
+                .isEqualTo(200);
+
+        EventStreamReader<String> reader = client.reader("published", "g");
+        EventRead<String> read = reader.readNextEvent(HANG_MILLIS);
+        while (read.isCheckpoint()) {
+            read = reader.readNextEvent(HANG_MILLIS);
+        }
+        assertThat(read.getEvent()).isEqualTo("second");
     }
 
     /** Returns whether all three readers own at least one segment. */

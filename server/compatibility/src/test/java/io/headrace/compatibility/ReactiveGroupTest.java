@@ -4,6 +4,7 @@ package io.headrace.compatibility;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.state.Revision;
@@ -201,11 +202,16 @@ class ReactiveGroupTest {
                 .isEqualTo(group.getMetrics().unreadBytes())
                 .isPositive();
         // Each client resets the group to a checkpoint taken by the other.
-        group.resetReaderGroup(ReaderGroupConfig.builder()
+        ReaderGroupConfig atSecond = ReaderGroupConfig.builder()
                 .disableAutomaticCheckpoints()
                 .startFromCheckpoint(second)
-                .build());
+                .build();
+        group.resetReaderGroup(atSecond);
+        // The reactive reader rejoins by itself.
+        eventually(() -> segmentCount(group, "reactive") > 0);
+        group.getOnlineReaders().forEach(name -> group.readerOffline(name, null));
         assertThat(peer.awaitReaderTermination()).contains("ClosedException");
+        group.resetReaderGroup(atSecond);
         EventStreamReader<String> newReader = client.reader("again", "g");
         assertThat(next(newReader, 10)).containsExactlyInAnyOrderElementsOf(events(60, 10));
         peer.run("reset", "g", firstHex);

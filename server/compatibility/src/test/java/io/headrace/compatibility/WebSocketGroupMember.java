@@ -6,6 +6,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +19,7 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
 
     /** An event and the reader position after it. */
-    record ReceivedEvent(String value, String position) {}
+    record ReceivedEvent(String value, String position, String delivery) {}
 
     private final LinkedBlockingQueue<String> responses = new LinkedBlockingQueue<>();
     private final LinkedBlockingQueue<ReceivedEvent> events = new LinkedBlockingQueue<>();
@@ -54,6 +55,18 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
 
     void acknowledge(ReceivedEvent event) {
         send("{\"op\":\"acknowledge\",\"id\":\"g\",\"position\":\"" + event.position() + "\"}");
+    }
+
+    /** Counts a failed attempt, and leaves the group before the next one. */
+    void rejectAndLeave(ReceivedEvent event) {
+        send("{\"op\":\"nack\",\"id\":\"g\",\"delivery\":\"" + event.delivery() + "\",\"delayMillis\":3600000}");
+        send("{\"op\":\"unsubscribe\",\"id\":\"g\"}");
+        expect("ended");
+    }
+
+    /** Waits for the next event. */
+    ReceivedEvent take() throws InterruptedException {
+        return Objects.requireNonNull(events.poll(HANG_SECONDS, TimeUnit.SECONDS), "no event arrived");
     }
 
     /** Waits until the server has read all messages sent so far. */
@@ -99,7 +112,8 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
             String message = partialMessage.toString();
             partialMessage.setLength(0);
             if (field(message, "op").equals("event")) {
-                events.add(new ReceivedEvent(field(message, "text"), field(message, "position")));
+                events.add(new ReceivedEvent(
+                        field(message, "text"), field(message, "position"), field(message, "delivery")));
             } else {
                 responses.add(message);
             }

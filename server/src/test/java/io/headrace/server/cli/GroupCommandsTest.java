@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.HeadraceClient;
@@ -119,8 +120,10 @@ final class GroupCommandsTest extends CommandTest {
         ok("reader-group create " + scope + "/g " + stream);
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
             ReaderGroup group = client.readerGroups(scope).group("g");
-            TestSubscriber<Delivery<String>> stuck =
-                    group.reader("stuck", Serializers.utf8()).deliveries().test();
+            TestSubscriber<Delivery<String>> stuck = group.reader("stuck", Serializers.utf8())
+                    .with(ConsumerOptions.defaults().withKeyOrder(false))
+                    .deliveries()
+                    .test();
             SubscriberAwaiter.await(stuck, 2).values().get(0).ack();
             eventually(
                     () -> describe().getJsonArray("segments").getJsonObject(0).getLong("committedOffset") == 11);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge;
 
+import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
@@ -62,6 +63,9 @@ final class BridgeApi {
             "streams",
             "from",
             "sessionTimeout",
+            "ackTimeout",
+            "keyOrder",
+            "batchSize",
             "maxAttempts",
             "onFailure",
             "deadLetterStream");
@@ -204,6 +208,9 @@ final class BridgeApi {
                     "must have 1 to " + MAX_ADDRESS_LENGTH + " characters and must not start with \"headrace.\"");
         }
         ConsumerOptions consumerOptions = request.consumerOptions();
+        long batchSize = body.has("batchSize")
+                ? body.number("batchSize", 1, EventFlow.MAX_BATCH_EVENTS)
+                : EventFlow.MAX_BATCH_EVENTS;
         Reader reader =
                 new Reader(request.group(), Objects.requireNonNullElse(request.reader(), "bus-" + UUID.randomUUID()));
         return memberships
@@ -216,15 +223,14 @@ final class BridgeApi {
                         throw new ProblemException(
                                 429, "the bridge has reached its limit of " + MAX_MEMBERS + " members");
                     }
-                    BridgeMember member =
-                            new BridgeMember(context, address, reader.name(), consumerOptions.sessionTimeout());
+                    BridgeMember member = new BridgeMember(context, address, reader.name(), consumerOptions);
                     member.attach(memberships.join(
                             reader,
                             consumerOptions,
                             reader.name(),
                             member,
                             stream -> {},
-                            Long.MAX_VALUE,
+                            batchSize,
                             () -> members.remove(member)));
                     members.add(member);
                     return JsonObject.of("op", "joined", "reader", reader.name());

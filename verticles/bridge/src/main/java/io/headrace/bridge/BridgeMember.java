@@ -4,9 +4,11 @@ package io.headrace.bridge;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.member.SocketMembership;
+import io.headrace.bridge.protocol.PeerFailure;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import io.netty.channel.Channel;
@@ -33,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers the events of a reader group member to an event bus address. One batch is in flight at a time, and its reply
- * acknowledges it. Empty batches serve as heartbeats in both directions. The membership's {@link EventFlow} bounds the
- * queued events, because it reads more only after the reply. Confined to the bridge's event loop.
+ * acknowledges it. Empty batches serve as heartbeats in both directions, also while a batch is being processed. The
+ * membership has permits for one batch, which bounds the queued events. Confined to the bridge's event loop.
  */
 final class BridgeMember implements MemberPeer {
     private static final Logger LOG = LoggerFactory.getLogger(BridgeMember.class);
@@ -54,7 +56,7 @@ final class BridgeMember implements MemberPeer {
     private final Context context;
     private final String address;
     private final String reader;
-    private final Duration sessionTimeout;
+    private final ConsumerOptions options;
 
     /** Null before the member has joined and after it has left. */
     private @Nullable SocketMembership membership;
@@ -62,12 +64,13 @@ final class BridgeMember implements MemberPeer {
     private Runnable onSilent = () -> {};
     private Batch next = new Batch();
     private boolean isAwaitingReply;
+    private boolean isAwaitingHeartbeat;
 
-    BridgeMember(Context context, String address, String reader, Duration sessionTimeout) {
+    BridgeMember(Context context, String address, String reader, ConsumerOptions options) {
         this.context = context;
         this.address = address;
         this.reader = reader;
-        this.sessionTimeout = sessionTimeout;
+        this.options = options;
     }
 
     void attach(SocketMembership joined) {
@@ -84,7 +87,7 @@ final class BridgeMember implements MemberPeer {
     @Override
     public Runnable watchSilence(Duration timeout, Runnable silenceHandler) {
         onSilent = silenceHandler;
-        long timer = context.owner().setPeriodic(timeout.toMillis() / HEARTBEATS_PER_TIMEOUT, id -> sendBatch());
+        long timer = context.owner().setPeriodic(timeout.toMillis() / HEARTBEATS_PER_TIMEOUT, id -> sendHeartbeat());
         return () -> {
             context.owner().cancelTimer(timer);
             membership = null;
@@ -96,41 +99,83 @@ final class BridgeMember implements MemberPeer {
     public Future<Void> send(SocketFrame frame) {
         if (next.events.isEmpty()) {
             // Lets the events that are already queued on the event loop join this batch.
-            context.runOnContext(v -> sendQueuedEvents());
+            context.runOnContext(v -> sendBatch());
         }
         next.events.add(new JsonObject(((SocketFrame.Text) frame).text()));
         return next.released.future();
     }
 
-    private void sendQueuedEvents() {
-        if (!next.events.isEmpty()) {
-            sendBatch();
+    @Override
+    public void recall(String id, String deliveryId) {
+        SocketMembership member = membership;
+        if (member != null
+                && next.events.removeIf(event -> deliveryId.equals(event.getString(SocketMessage.DELIVERY)))) {
+            member.release(deliveryId);
+            member.permit(1);
+            if (next.events.isEmpty()) {
+                takeNext().released.complete();
+            }
         }
     }
 
-    private void sendBatch() {
-        if (isAwaitingReply || membership == null) {
-            return;
-        }
+    private Batch takeNext() {
         Batch batch = next;
         next = new Batch();
-        isAwaitingReply = true;
-        context.owner()
+        return batch;
+    }
+
+    private Future<Message<Object>> request(List<JsonObject> events, Duration timeout) {
+        JsonObject message = SocketMessage.response("events", reader).put("events", new JsonArray(events));
+        return context.owner()
                 .eventBus()
-                .request(
-                        address,
-                        SocketMessage.response("events", reader).put("events", new JsonArray(batch.events)),
-                        new DeliveryOptions().setSendTimeout(sessionTimeout.toMillis()))
-                .onComplete(reply -> {
-                    isAwaitingReply = false;
-                    try {
-                        onReply(batch, reply);
-                    } catch (ProblemException e) {
-                        remove(e);
-                    }
-                    batch.released.complete();
-                    sendQueuedEvents();
-                });
+                .request(address, message, new DeliveryOptions().setSendTimeout(timeout.toMillis()));
+    }
+
+    private void sendHeartbeat() {
+        if (isAwaitingHeartbeat) {
+            return;
+        }
+        isAwaitingHeartbeat = true;
+        // A worker cannot reply while it processes a batch.
+        boolean mayTimeOut = isAwaitingReply;
+        request(List.of(), options.sessionTimeout()).onComplete(reply -> {
+            if (reply.succeeded()
+                    || hasFailed(reply, ReplyFailure.RECIPIENT_FAILURE)
+                    || (mayTimeOut && hasFailed(reply, ReplyFailure.TIMEOUT))) {
+                isAwaitingHeartbeat = false;
+                sendBatch();
+            } else if (isAwaitingReply) {
+                // A consumer that has unregistered may still finish its batch.
+                context.owner().setTimer(options.sessionTimeout().toMillis(), id -> onUnreachable(reply.cause()));
+            } else {
+                onUnreachable(reply.cause());
+            }
+        });
+    }
+
+    private static boolean hasFailed(AsyncResult<?> reply, ReplyFailure type) {
+        return reply.cause() instanceof ReplyException failure && failure.failureType() == type;
+    }
+
+    private void sendBatch() {
+        SocketMembership member = membership;
+        if (isAwaitingReply || isAwaitingHeartbeat || member == null || next.events.isEmpty()) {
+            return;
+        }
+        Batch batch = takeNext();
+        isAwaitingReply = true;
+        batch.events.forEach(event -> member.extendTimeout(event.getString(SocketMessage.DELIVERY)));
+        request(batch.events, options.ackTimeout()).onComplete(reply -> {
+            isAwaitingReply = false;
+            try {
+                onReply(batch, reply);
+            } catch (ProblemException e) {
+                remove(e);
+            }
+            member.permit(batch.events.size());
+            batch.released.complete();
+            sendBatch();
+        });
     }
 
     private void onReply(Batch batch, AsyncResult<Message<Object>> reply) {
@@ -142,34 +187,44 @@ final class BridgeMember implements MemberPeer {
                 .map(event -> event.getString(SocketMessage.DELIVERY))
                 .toList();
         if (reply.succeeded()) {
-            Map<String, String> errors = parseErrors(reply.result().body(), deliveries);
+            Map<String, Exception> errors = parseErrors(reply.result().body(), deliveries);
             deliveries.forEach(delivery -> member.answer(delivery, errors.get(delivery)));
-        } else if (reply.cause() instanceof ReplyException failure
-                && failure.failureType() == ReplyFailure.RECIPIENT_FAILURE) {
-            String error = Objects.requireNonNullElse(failure.getMessage(), "rejected by the reader");
+        } else if (hasFailed(reply, ReplyFailure.RECIPIENT_FAILURE)) {
+            Exception error =
+                    new PeerFailure(Objects.requireNonNullElse(reply.cause().getMessage(), "rejected by the reader"));
             deliveries.forEach(delivery -> member.answer(delivery, error));
+        } else if (hasFailed(reply, ReplyFailure.TIMEOUT)) {
+            remove(new ProblemException(
+                    408,
+                    "reader was removed from its group because it did not acknowledge a batch within "
+                            + options.ackTimeout().toSeconds()
+                            + " seconds; join again, with a lower batchSize or a higher ackTimeout"));
         } else {
+            onUnreachable(reply.cause());
+        }
+    }
+
+    private void onUnreachable(Throwable cause) {
+        if (membership != null) {
             // The application may never receive the error.
-            LOG.info(
-                    "Removing event bus reader {} from its group: {}",
-                    reader,
-                    reply.cause().getMessage());
+            LOG.info("Removing event bus reader {} from its group: {}", reader, cause.getMessage());
             onSilent.run();
         }
     }
 
     /** Returns the errors by delivery ID. A reply that is not understood must not acknowledge anything. */
-    private static Map<String, String> parseErrors(@Nullable Object reply, List<String> deliveries) {
+    private static Map<String, Exception> parseErrors(@Nullable Object reply, List<String> deliveries) {
         if (reply == null) {
             return Map.of();
         }
         if (!(reply instanceof JsonObject json)) {
             throw ProblemException.badRequest("reply to a batch must be null or a JsonObject");
         }
-        Map<String, String> errors = new HashMap<>();
+        Map<String, Exception> errors = new HashMap<>();
         for (JsonBody entry :
                 JsonBody.parse(json.encode()).allowOnly(Set.of("nack")).objects("nack")) {
-            SocketMessage nack = SocketMessage.of(entry.allowOnly(Set.of(SocketMessage.DELIVERY, "error")));
+            SocketMessage nack = SocketMessage.of(
+                    entry.allowOnly(Set.of(SocketMessage.DELIVERY, "error", "permanent", "delayMillis")));
             if (!deliveries.contains(nack.delivery())) {
                 throw entry.badField(SocketMessage.DELIVERY, "must identify an event of the answered batch");
             }

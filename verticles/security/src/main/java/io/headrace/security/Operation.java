@@ -51,7 +51,7 @@ public enum Operation {
             AccessRule.UPDATE,
             "Replay dead letters, which also writes to their target streams",
             "replayDeadLetters"),
-    MANAGE_SUBSCRIBERS(Target.STREAM, AccessRule.UPDATE, "List subscribers, or release data up to a stream cut"),
+    LIST_SUBSCRIBERS(Target.STREAM, AccessRule.UPDATE, "List subscribers"),
     DESCRIBE_GROUP(Target.GROUP, AccessRule.READ, "Read the configuration of a reader group"),
     READ_GROUP_LAG(Target.GROUP, AccessRule.READ_WITH_STREAMS, "Read the lag of a reader group"),
     JOIN_GROUP(Target.GROUP, AccessRule.MEMBER, "Read as a member of a reader group"),

@@ -13,8 +13,9 @@ import static io.headrace.security.Operation.DELETE_STREAM;
 import static io.headrace.security.Operation.DELETE_TABLE;
 import static io.headrace.security.Operation.DESCRIBE_GROUP;
 import static io.headrace.security.Operation.GET_STORE_TOKEN;
+import static io.headrace.security.Operation.JOIN_GROUP;
 import static io.headrace.security.Operation.LIST_SCOPES;
-import static io.headrace.security.Operation.MANAGE_SUBSCRIBERS;
+import static io.headrace.security.Operation.LIST_SUBSCRIBERS;
 import static io.headrace.security.Operation.MIRROR_GROUP;
 import static io.headrace.security.Operation.MIRROR_STREAM;
 import static io.headrace.security.Operation.READ_SCOPE;
@@ -159,11 +160,8 @@ final class ProcedureActions {
                     "deleteReaderGroup",
                     ReaderGroupInfo.class,
                     request -> DELETE_GROUP.on(request.getScope(), request.getReaderGroup())),
-            entry("listSubscribers", StreamInfo.class, request -> on(MANAGE_SUBSCRIBERS, request)),
-            entry(
-                    "updateSubscriberStreamCut",
-                    SubscriberStreamCut.class,
-                    request -> on(MANAGE_SUBSCRIBERS, request.getStreamCut().getStreamInfo())),
+            entry("listSubscribers", StreamInfo.class, request -> on(LIST_SUBSCRIBERS, request)),
+            entry("updateSubscriberStreamCut", SubscriberStreamCut.class, ProcedureActions::releaseData),
             entry("mirrorStream", MirrorStep.class, request -> on(MIRROR_STREAM, request.getStreamInfo())),
             entry("mirrorSegment", MirrorSegmentStep.class, ProcedureActions::mirrorSegment),
             entry("listTableSegments", TableSegmentsRequest.class, request -> READ_SCOPE.on(request.getScope())),
@@ -224,6 +222,15 @@ final class ProcedureActions {
                 .map(stream -> Resource.ofSegments(stream.getScope(), stream.getStream()))
                 .toList();
         return operation.on(group.getScope(), group.getReaderGroupName()).withStreams(streams);
+    }
+
+    /** A member can already move its group, so releasing the group's data needs no further permission. */
+    private static Action releaseData(SubscriberStreamCut request) {
+        String[] group = request.getSubscriber().split("/", 2);
+        StreamInfo stream = request.getStreamCut().getStreamInfo();
+        return JOIN_GROUP
+                .on(group[0], group.length > 1 ? group[1] : "")
+                .withStreams(List.of(Resource.ofSegments(stream.getScope(), stream.getStream())));
     }
 
     /** A mark changes with every watermark, so attribute updates are treated like data and are not audited. */

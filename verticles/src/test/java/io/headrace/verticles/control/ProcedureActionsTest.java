@@ -34,7 +34,7 @@ final class ProcedureActionsTest {
             createReaderGroup updateReaderGroup deleteReaderGroup listTableSegments
             """,
             "READ on prn::/scope:s/reader-group:t",
-            "getReaderGroupConfig",
+            "getReaderGroupConfig updateSubscriberStreamCut",
             "READ_UPDATE on prn::/scope:s",
             "createStream createKeyValueTable",
             "READ on prn::/scope:s/stream:t",
@@ -47,7 +47,7 @@ final class ProcedureActionsTest {
             """
             updateStream truncateStream sealStream deleteStream scale getCurrentSegments getSegments getEpochSegments
             createTransaction commitTransaction abortTransaction pingTransaction prepareTransaction commitTransactions
-            abortTransactions noteTimestampFromWriter removeWriter listSubscribers updateSubscriberStreamCut
+            abortTransactions noteTimestampFromWriter removeWriter listSubscribers
             """,
             "READ on prn::/scope:s/key-value-table:t",
             "getCurrentSegmentsKeyValueTable getKeyValueTableConfiguration getKeyValueTableIdentity",
@@ -92,7 +92,8 @@ final class ProcedureActionsTest {
             if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                 message.setField(field, withNames(message.newBuilderForField(field)));
             } else if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
-                message.setField(field, field.getName().equals("scope") ? "s" : "t");
+                message.setField(
+                        field, Map.of("scope", "s", "subscriber", "s/t").getOrDefault(field.getName(), "t"));
             }
         }
         return message.build();

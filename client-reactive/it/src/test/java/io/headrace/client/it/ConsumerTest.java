@@ -58,6 +58,8 @@ final class ConsumerTest extends GroupTestBase {
     private static final ConsumerOptions TWO_ATTEMPTS =
             ConsumerOptions.defaults().withRetry(new RetryPolicy(2, Duration.ofMillis(1), Duration.ofMillis(1)));
 
+    private static final ConsumerOptions UNORDERED = ConsumerOptions.defaults().withKeyOrder(false);
+
     private final List<String> handled = new CopyOnWriteArrayList<>();
 
     /** Creates a group with the default settings on a stream that ends after the given events. */
@@ -110,21 +112,21 @@ final class ConsumerTest extends GroupTestBase {
     }
 
     @Test
-    void resumesAtFirstUnacknowledgedEvent() {
+    void redeliversOnlyUnacknowledgedEvents() {
         ReaderGroup group = groupOf(stream("a", 1), 5);
-        TestSubscriber<Delivery<String>> first =
-                SubscriberAwaiter.await(reader(group).deliveries().test(), 5);
+        TestSubscriber<Delivery<String>> first = SubscriberAwaiter.await(
+                reader(group).with(UNORDERED).deliveries().test(), 5);
         List.of(4, 0, 3, 2).forEach(i -> first.values().get(i).ack());
         first.cancel();
 
-        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(1), event(2), event(3), event(4));
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(1));
     }
 
     @Test
     void rejectsDoubleAndStaleAcknowledgements() {
         ReaderGroup group = groupOf(stream("a", 1), 2);
-        TestSubscriber<Delivery<String>> reading =
-                SubscriberAwaiter.await(reader(group).deliveries().test(), 2);
+        TestSubscriber<Delivery<String>> reading = SubscriberAwaiter.await(
+                reader(group).with(UNORDERED).deliveries().test(), 2);
         Delivery<String> first = reading.values().get(0);
         assertThat(first.ack()).isTrue();
         assertThatThrownBy(first::ack).hasMessageContaining(first.event().pointer() + " has already been acknowledged");
@@ -183,6 +185,7 @@ final class ConsumerTest extends GroupTestBase {
                                         busy.remove(key);
                                     });
                         })
+                        .completion()
                         .test())
                 .assertComplete();
         assertOrder(handled, 7, 70);
@@ -208,6 +211,7 @@ final class ConsumerTest extends GroupTestBase {
                                                 : "",
                                         event)
                                 .subscribeOn(Schedulers.computation()))
+                        .completion()
                         .test())
                 .assertComplete();
 
@@ -217,7 +221,8 @@ final class ConsumerTest extends GroupTestBase {
     @Test
     void stopsAtPoisonEventUnlessPolicySkipsIt() {
         GroupReader<String> reader = reader(groupOf(stream("a", 1), 3)).with(TWO_ATTEMPTS);
-        ProcessingException failure = (ProcessingException) errorOf(reader.handle(event -> failOn(event(1), event)));
+        ProcessingException failure = (ProcessingException)
+                errorOf(reader.handle(event -> failOn(event(1), event)).completion());
         assertThat(failure).hasMessageContaining("in 2 attempts").hasRootCauseMessage("cannot handle");
         assertThat(client.reader(new StreamName(scope, "a"), Serializers.utf8())
                         .fetch(failure.pointer())
@@ -227,6 +232,7 @@ final class ConsumerTest extends GroupTestBase {
 
         awaitDone(reader.with(TWO_ATTEMPTS.withFailurePolicy(FailurePolicy.skip()))
                         .handle(event -> failOn(event(1), event))
+                        .completion()
                         .test())
                 .assertComplete();
         assertThat(handled).containsExactly(event(0), event(2));
@@ -237,7 +243,8 @@ final class ConsumerTest extends GroupTestBase {
         AtomicInteger disposed = new AtomicInteger();
         GroupReader<String> reader =
                 reader(groupOf(stream("a", 1), 1)).with(TWO_ATTEMPTS.withAckTimeout(Duration.ofMillis(50)));
-        assertThat(errorOf(reader.handle(event -> Completable.never().doOnDispose(disposed::incrementAndGet))))
+        assertThat(errorOf(reader.handle(event -> Completable.never().doOnDispose(disposed::incrementAndGet))
+                        .completion()))
                 .isInstanceOf(ProcessingException.class)
                 .hasCauseInstanceOf(TimeoutException.class);
         assertThat(disposed).hasValue(2);
@@ -254,12 +261,14 @@ final class ConsumerTest extends GroupTestBase {
                 .blockingAwait();
         GroupReader<Integer> reader =
                 groupOf(stream, 0).reader("r", JsonSerializer.of(Integer.class)).with(TWO_ATTEMPTS);
-        Throwable failure = errorOf(reader.handle(event -> Completable.complete()));
+        Throwable failure =
+                errorOf(reader.handle(event -> Completable.complete()).completion());
         assertThat(failure).hasCauseInstanceOf(DeserializationException.class);
 
         awaitDone(reader.with(TWO_ATTEMPTS.withFailurePolicy(FailurePolicy.deadLetter(dead)))
                         .handle(event -> Completable.fromAction(
                                 () -> handled.add(event.value().toString())))
+                        .completion()
                         .test())
                 .assertComplete();
 
@@ -271,7 +280,7 @@ final class ConsumerTest extends GroupTestBase {
         DeadLetter description = DeadLetter.of(letter).orElseThrow();
         assertThat(description.origin()).isEqualTo(((ProcessingException) failure).pointer());
         assertThat(description.group()).isEqualTo(scope + "/g");
-        assertThat(description.attempts()).isEqualTo(2);
+        assertThat(description.attempts()).isOne();
         assertThat(description.error()).contains("DeserializationException", "caused by");
     }
 
@@ -285,6 +294,7 @@ final class ConsumerTest extends GroupTestBase {
                         .with(ReaderOptions.defaults().withMaxBytesAhead(4096).withMaxValueBytes(1024))
                         .with(TWO_ATTEMPTS.withFailurePolicy(FailurePolicy.deadLetter(dead)))
                         .handle(event -> failOn("", event))
+                        .completion()
                         .test())
                 .assertComplete();
         assertThat(readAll(dead)).containsExactly(large);
@@ -310,13 +320,15 @@ final class ConsumerTest extends GroupTestBase {
                 .isInstanceOf(ProcessingException.class)
                 .hasCauseInstanceOf(SealedException.class);
 
-        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(0), event(1));
+        assertThat(handled).containsExactly(event(1));
+        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertResult(event(0));
     }
 
     private Throwable deadLetterError(ReaderGroup group, StreamName target) {
         return errorOf(reader(group)
                 .with(TWO_ATTEMPTS.withFailurePolicy(FailurePolicy.deadLetter(target)))
-                .handle(event -> failOn(event(0), event)));
+                .handle(event -> failOn(event(0), event))
+                .completion());
     }
 
     @Test
@@ -324,12 +336,15 @@ final class ConsumerTest extends GroupTestBase {
         StreamName stream = stream("a", 1);
         ReaderGroup group = createManualCheckpointGroup("g", stream);
         write(stream, 0, 2);
-        TestSubscriber<Delivery<String>> previous =
-                SubscriberAwaiter.await(reader(group).deliveries().test(), 2);
+        TestSubscriber<Delivery<String>> previous = SubscriberAwaiter.await(
+                reader(group).with(UNORDERED).deliveries().test(), 2);
 
         try (HeadraceClient other = HeadraceClient.connect(server.controller())) {
-            TestSubscriber<Delivery<String>> next =
-                    reader(other.readerGroups(scope).group("g")).deliveries().test();
+            TestSubscriber<Delivery<String>> next = reader(
+                            other.readerGroups(scope).group("g"))
+                    .with(UNORDERED)
+                    .deliveries()
+                    .test();
             SubscriberAwaiter.await(next, 2);
             previous.values().forEach(Delivery::ack);
 
@@ -369,16 +384,20 @@ final class ConsumerTest extends GroupTestBase {
         ConsumerOptions options = TWO_ATTEMPTS.withMaxPending(40, 1 << 20);
         Set<String> failedTwice = ConcurrentHashMap.newKeySet();
 
-        awaitDone(reader(group)
-                        .with(options)
-                        .transform(output, Serializers.utf8(), event -> {
-                            String value = event.value();
-                            // The second failure exhausts the attempts and ends the session.
-                            boolean fails = (value.endsWith("7") && failedOnce.add(value))
-                                    || (value.endsWith("77") && failedTwice.add(value));
-                            return Flowable.just(StreamRecord.from(event))
-                                    .concatWith(fails ? Completable.error(new Exception()) : Completable.complete());
-                        })
+        awaitDone(Completable.defer(() -> reader(group)
+                                .with(options)
+                                .transform(output, Serializers.utf8(), event -> {
+                                    String value = event.value();
+                                    // The second failure exhausts the attempts and ends the session.
+                                    boolean fails = (value.endsWith("7") && failedOnce.add(value))
+                                            || (value.endsWith("77") && failedTwice.add(value));
+                                    return Flowable.just(StreamRecord.from(event))
+                                            .concatWith(
+                                                    fails
+                                                            ? Completable.error(new Exception())
+                                                            : Completable.complete());
+                                })
+                                .completion())
                         .retry(error -> error instanceof ProcessingException)
                         .test())
                 .assertComplete();
@@ -426,7 +445,8 @@ final class ConsumerTest extends GroupTestBase {
 
     private Completable copy(HeadraceClient from, StreamName output) {
         return reader(from.readerGroups(scope).group("g"))
-                .transform(output, Serializers.utf8(), event -> Flowable.just(StreamRecord.from(event)));
+                .transform(output, Serializers.utf8(), event -> Flowable.just(StreamRecord.from(event)))
+                .completion();
     }
 
     private void assertCopiedOnce(StreamName output, int events) {
@@ -440,10 +460,12 @@ final class ConsumerTest extends GroupTestBase {
         GroupReader<String> reader = reader(groupOf(stream("a", 1), 1)).with(TWO_ATTEMPTS.withMaxPending(10, 1_000));
         StreamName output = stream("out", 1);
         assertThat(errorOf(reader.transform(output, Serializers.utf8(), event -> Flowable.just(StreamRecord.of(""))
-                        .repeat())))
+                                .repeat())
+                        .completion()))
                 .hasMessageContaining("the results of one event exceed 1000 bytes");
-        assertThat(errorOf(reader.transform(
-                        new StreamName(scope, "absent"), Serializers.utf8(), event -> Flowable.empty())))
+        assertThat(errorOf(
+                        reader.transform(new StreamName(scope, "absent"), Serializers.utf8(), event -> Flowable.empty())
+                                .completion()))
                 .isInstanceOf(NotFoundException.class);
     }
 }

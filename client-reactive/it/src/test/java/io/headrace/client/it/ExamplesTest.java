@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ByteStreamReader;
 import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
+import io.headrace.client.EventConsumer;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.EventWriter;
@@ -74,8 +75,8 @@ final class ExamplesTest {
     }
 
     static List<Object> group(ReaderGroup group) {
-        Completable consuming = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
-        return List.of(consuming);
+        EventConsumer consumer = group.reader("pod-1", Serializers.utf8()).handle(event -> save(event.value()));
+        return List.of(consumer);
     }
 
     private static Completable save(String value) {

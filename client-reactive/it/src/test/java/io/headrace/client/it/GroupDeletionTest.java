@@ -4,6 +4,7 @@ package io.headrace.client.it;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.GroupReader;
@@ -199,7 +200,10 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 0, 4);
         long all = length(stream);
         GroupReader<String> reader = group.reader("r", Serializers.utf8());
-        TestSubscriber<Delivery<String>> subscriber = reader.deliveries().test();
+        TestSubscriber<Delivery<String>> subscriber = reader.with(
+                        ConsumerOptions.defaults().withKeyOrder(false))
+                .deliveries()
+                .test();
         SubscriberAwaiter.await(subscriber, 4);
         subscriber.values().get(0).ack();
         subscriber.cancel();

@@ -81,7 +81,8 @@ final class PoisonEventTest extends GroupTestBase {
                                             case "header" ->
                                                 StreamRecord.of("x").withHeader(Header.of("h", "v"));
                                             default -> StreamRecord.of(event.value());
-                                        })))
+                                        }))
+                        .completion())
                 .assertComplete();
 
         assertThat(readAll(dead)).containsExactly("large", "header");
@@ -116,7 +117,8 @@ final class PoisonEventTest extends GroupTestBase {
                         .with(options)
                         .handle(event -> Completable.fromAction(() -> {
                             throw new NoClassDefFoundError("example/Missing");
-                        })))
+                        }))
+                        .completion())
                 .assertComplete();
 
         assertThat(readAll(dead)).containsExactly("serializer", "handler");
@@ -127,7 +129,8 @@ final class PoisonEventTest extends GroupTestBase {
         writeAndSeal(List.of(
                 StreamRecord.of("full").withKey("k").withHeaders(Collections.nCopies(1_022, Header.of("h", "v")))));
 
-        run(reader().handle(event -> Completable.error(new IllegalStateException())))
+        run(reader().handle(event -> Completable.error(new IllegalStateException()))
+                        .completion())
                 .assertComplete();
 
         Event<String> letter = client.reader(dead, Serializers.utf8()).events().blockingFirst();
@@ -148,7 +151,8 @@ final class PoisonEventTest extends GroupTestBase {
                     .repeat()
                     .takeUntil(removed -> !removed.isEmpty())
                     .ignoreElements();
-            run(reader().handle(event -> Completable.fromAction(() -> run(expiry))))
+            run(reader().handle(event -> Completable.fromAction(() -> run(expiry)))
+                            .completion())
                     .assertError(error -> error instanceof ProcessingException
                             && error.toString().contains("blocked the event loop"));
         }
@@ -156,7 +160,8 @@ final class PoisonEventTest extends GroupTestBase {
 
     @Test
     void rejectsOutputThatGroupReads() {
-        run(reader().transform(input, Serializers.utf8(), event -> Flowable.empty()))
+        run(reader().transform(input, Serializers.utf8(), event -> Flowable.empty())
+                        .completion())
                 .assertError(ConflictException.class);
     }
 

@@ -393,14 +393,11 @@ final class ReaderGroupTest extends GroupTestBase {
         Map<String, StreamCut> cuts = group.streamCuts().blockingGet();
         assertThat(cuts).containsEntry(stream.toString(), admin.tail(stream).blockingGet());
         group.resetTo(checkpoint).blockingAwait();
-        reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
-        TestSubscriber<String> again = SubscriberAwaiter.await(read(group, "r"), 20);
-        assertThat(again.values())
+        assertThat(SubscriberAwaiter.await(reading, 60).values().stream().skip(40))
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(20, 40).mapToObj(i -> event(i)).toList());
         group.resetToLastCheckpoint().blockingAwait();
-        again.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
-        SubscriberAwaiter.await(read(group, "r"), 20).cancel();
+        SubscriberAwaiter.await(reading, 80).assertNoErrors().cancel();
         StreamName other = new StreamName(scope, "b");
         Checkpoint unrelatedCheckpoint =
                 new Checkpoint("c", Map.of(other.toString(), new StreamCut(other, Map.of(0L, 0L))));
@@ -427,7 +424,6 @@ final class ReaderGroupTest extends GroupTestBase {
         state.write(before).blockingAwait();
         state.write(StateFrames.changes(List.of(GroupRecordFormat.toBytes(new SetUpdating(true)))))
                 .blockingAwait();
-        read(group, "r").awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         SubscriberAwaiter.await(read(group, "r"), 10).assertNoErrors().cancel();
     }
 

@@ -17,6 +17,7 @@ import io.headrace.client.RejectedException;
 import io.headrace.client.RetryPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -91,12 +92,15 @@ final class SecuredConsumerTest {
                     .hasCauseInstanceOf(RejectedException.class);
 
             reader.transform(OUTPUT, Serializers.utf8(), event -> Flowable.just(StreamRecord.from(event)))
+                    .completion()
                     .blockingAwait();
             assertThat(owner.reader(OUTPUT, Serializers.utf8())
                             .events()
                             .map(Event::value)
                             .blockingFirst())
                     .isEqualTo("order");
+            StreamCut end = owner.administration().tail(INPUT).blockingGet();
+            app.readerGroups("s").group("g").release(List.of(end)).blockingAwait();
         } finally {
             server.stop();
         }
@@ -127,6 +131,7 @@ final class SecuredConsumerTest {
                         .withRetry(RetryPolicy.attempts(1))
                         .withFailurePolicy(FailurePolicy.deadLetter(deadLetters)))
                 .handle(event -> Completable.error(new IllegalStateException("cannot handle")))
+                .completion()
                 .blockingAwait();
     }
 }

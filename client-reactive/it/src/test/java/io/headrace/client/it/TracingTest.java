@@ -232,6 +232,7 @@ final class TracingTest extends ClientTest {
                                     .group("group")
                                     .reader("reader", Serializers.utf8())
                                     .handle(handler)
+                                    .completion()
                                     .subscribe(done);
                             return Future.succeededFuture();
                         },

@@ -10,6 +10,7 @@ import io.headrace.client.ClosedException;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
+import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -88,7 +89,11 @@ final class VertxClientTest extends ClientTest {
         sources.put("listing", shared.administration().streams(scope));
         sources.put("checkpoint", group.checkpoint("checkpoint").toFlowable());
         sources.put(
-                "group", group.reader("reader", Serializers.utf8()).deliveries().take(300));
+                "group",
+                group.reader("reader", Serializers.utf8())
+                        .deliveries()
+                        .doOnNext(Delivery::ack)
+                        .take(300));
         sources.put("close", writer.close().toFlowable());
         sources.forEach(
                 (name, source) -> subscribeOn(context, source).withTag(name).assertComplete());
@@ -108,12 +113,12 @@ final class VertxClientTest extends ClientTest {
         StreamName stream = filled(20);
         admin.sealStream(stream).blockingAwait();
         Set<Boolean> onContext = ConcurrentHashMap.newKeySet();
-        Completable handling = createGroup(stream)
-                .reader("reader", Serializers.utf8())
-                .handle(event -> {
+        GroupReader<String> reader = createGroup(stream).reader("reader", Serializers.utf8());
+        Completable handling = Completable.defer(() -> reader.handle(event -> {
                     onContext.add(isOn(context));
                     return Completable.complete().subscribeOn(Schedulers.single());
-                });
+                })
+                .completion());
         subscribeOn(context, handling.toFlowable()).assertComplete();
         assertThat(onContext).containsExactly(true);
     }

@@ -33,6 +33,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -88,12 +89,7 @@ public final class GroupRecordFormat {
                             .utf(acquire.segment())),
             new Kind<>(6, UpdateDistance.class, GroupRecordFormat::readDistance, GroupRecordFormat::writeDistance),
             new Kind<>(7, CompleteSegment.class, GroupRecordFormat::readComplete, GroupRecordFormat::writeComplete),
-            Kind.singleRevision(
-                    8,
-                    PassCheckpoint.class,
-                    in -> new PassCheckpoint(in.utf(), in.utf(), GroupFieldCodec.readOffsets(in)),
-                    (out, pass) -> GroupFieldCodec.writeOffsets(
-                            out.utf(pass.checkpoint()).utf(pass.reader()), pass.offsets())),
+            new Kind<>(8, PassCheckpoint.class, GroupRecordFormat::readPass, GroupRecordFormat::writePass),
             Kind.singleRevision(
                     9,
                     CreateCheckpoint.class,
@@ -152,6 +148,18 @@ public final class GroupRecordFormat {
                 fields -> fields.bool(false));
     }
 
+    /** Revision 0: checkpoint, reader and offsets. Revision 1, only if there is any: the progress. */
+    private static void writePass(ByteBuf out, PassCheckpoint pass) {
+        Consumer<VersionedWriter> offsets = fields ->
+                GroupFieldCodec.writeOffsets(fields.utf(pass.checkpoint()).utf(pass.reader()), pass.offsets());
+        if (pass.progress().isEmpty()) {
+            VersionedWriter.write(out, VERSION, offsets);
+        } else {
+            VersionedWriter.write(
+                    out, VERSION, offsets, fields -> SegmentProgressFormat.write(fields, pass.progress()));
+        }
+    }
+
     private static void writeDistance(ByteBuf out, UpdateDistance update) {
         VersionedWriter.write(
                 out,
@@ -207,6 +215,15 @@ public final class GroupRecordFormat {
         Map<String, Long> ends = GroupFieldCodec.readOffsets(fields);
         revisions.revision(1).ifPresent(revision1 -> starts.putAll(GroupFieldCodec.readPositions(revision1)));
         return new Start(config, starts, ends);
+    }
+
+    private static PassCheckpoint readPass(VersionedObject revisions) {
+        VersionedReader fields = revisions.required(0);
+        return new PassCheckpoint(
+                fields.utf(),
+                fields.utf(),
+                GroupFieldCodec.readOffsets(fields),
+                revisions.revision(1).map(SegmentProgressFormat::read).orElseGet(TreeMap::new));
     }
 
     private static UpdateDistance readDistance(VersionedObject revisions) {

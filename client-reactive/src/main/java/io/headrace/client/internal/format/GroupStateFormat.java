@@ -22,7 +22,8 @@ import java.util.function.Consumer;
  *
  * <p>Revision 0: serialized configuration and checkpoints; i64 distance by reader; pending predecessor IDs by segment;
  * assigned offsets by reader; unassigned offsets; end offsets. Revision 1: last read offsets; the key range of every
- * segment above. Revision 2: the updating flag.
+ * segment above. Revision 2: the updating flag. Revision 3, only if there is any: the progress, in
+ * {@link SegmentProgressFormat}.
  */
 final class GroupStateFormat {
     static final int VERSION = 0;
@@ -30,36 +31,44 @@ final class GroupStateFormat {
     private GroupStateFormat() {}
 
     static void write(ByteBuf out, GroupState state) {
-        VersionedWriter.write(
-                out,
-                VERSION,
-                fields -> {
-                    writeBuffer(fields, bytes -> GroupConfigFormat.write(bytes, state.config()));
-                    writeBuffer(fields, bytes -> CheckpointStateFormat.write(bytes, state.checkpoints()));
-                    fields.map(state.distances(), (reader, distance) -> fields.utf(reader)
-                            .i64(distance));
-                    fields.map(state.future(), (segment, ids) -> {
-                        fields.utf(segment);
-                        GroupFieldCodec.writeIds(fields, ids);
-                    });
-                    fields.map(state.assigned(), (reader, offsets) -> {
-                        fields.utf(reader);
-                        GroupFieldCodec.writeOffsets(fields, offsets);
-                    });
-                    GroupFieldCodec.writeOffsets(fields, state.unassigned());
-                    GroupFieldCodec.writeOffsets(fields, state.ends());
-                },
-                fields -> {
-                    GroupFieldCodec.writeOffsets(fields, state.lastRead());
-                    SortedSet<String> segments = segments(state);
-                    fields.compactInt(segments.size());
-                    for (String segment : segments) {
-                        fields.utf(segment);
-                        GroupFieldCodec.writeRange(
-                                fields, Optional.ofNullable(state.ranges().get(segment)));
-                    }
-                },
-                fields -> fields.bool(state.updating()));
+        Consumer<VersionedWriter> assignments = fields -> {
+            writeBuffer(fields, bytes -> GroupConfigFormat.write(bytes, state.config()));
+            writeBuffer(fields, bytes -> CheckpointStateFormat.write(bytes, state.checkpoints()));
+            fields.map(
+                    state.distances(), (reader, distance) -> fields.utf(reader).i64(distance));
+            fields.map(state.future(), (segment, ids) -> {
+                fields.utf(segment);
+                GroupFieldCodec.writeIds(fields, ids);
+            });
+            fields.map(state.assigned(), (reader, offsets) -> {
+                fields.utf(reader);
+                GroupFieldCodec.writeOffsets(fields, offsets);
+            });
+            GroupFieldCodec.writeOffsets(fields, state.unassigned());
+            GroupFieldCodec.writeOffsets(fields, state.ends());
+        };
+        Consumer<VersionedWriter> positions = fields -> {
+            GroupFieldCodec.writeOffsets(fields, state.lastRead());
+            SortedSet<String> segments = segments(state);
+            fields.compactInt(segments.size());
+            for (String segment : segments) {
+                fields.utf(segment);
+                GroupFieldCodec.writeRange(
+                        fields, Optional.ofNullable(state.ranges().get(segment)));
+            }
+        };
+        Consumer<VersionedWriter> updating = fields -> fields.bool(state.updating());
+        if (state.progress().isEmpty()) {
+            VersionedWriter.write(out, VERSION, assignments, positions, updating);
+        } else {
+            VersionedWriter.write(
+                    out,
+                    VERSION,
+                    assignments,
+                    positions,
+                    updating,
+                    fields -> SegmentProgressFormat.write(fields, state.progress()));
+        }
     }
 
     static void writeBuffer(VersionedWriter fields, Consumer<ByteBuf> writer) {
@@ -109,7 +118,8 @@ final class GroupStateFormat {
                 lastRead,
                 revision1.map(GroupStateFormat::readRanges).orElseGet(TreeMap::new),
                 checkpoints,
-                revisions.revision(2).map(VersionedReader::bool).orElse(false));
+                revisions.revision(2).map(VersionedReader::bool).orElse(false),
+                revisions.revision(3).map(SegmentProgressFormat::read).orElseGet(TreeMap::new));
     }
 
     static SortedMap<String, KeyRange> readRanges(VersionedReader fields) {

@@ -2,6 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.EventPointer;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
@@ -67,7 +68,8 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     }
 
     @Override
-    public void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished) {
+    public void open(
+            String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
         processed.put(segment, position.offset());
         source.open(segment, position, endOffset, onFinished);
     }
@@ -93,6 +95,11 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     @Override
     public long processedOffset(String segment) {
         return Objects.requireNonNull(processed.get(segment));
+    }
+
+    @Override
+    public SegmentProgress progress(String segment, int maxEntries) {
+        return SegmentProgress.NONE;
     }
 
     @Override
@@ -154,6 +161,19 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
             barrier = Barrier.EMITTED;
             emitter.accept(new GroupEvent.AtCheckpoint<>(reached, () -> environment.execute(() -> pass(reached))));
         }
+    }
+
+    @Override
+    public void extendTimeout(EventPointer event) {}
+
+    @Override
+    public Future<Void> finishCalls() {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public boolean isFinishing() {
+        return false;
     }
 
     @Override

@@ -26,7 +26,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes a session's dead letters. Confined to the event loop, except for {@link #close}. */
-final class DeadLetterWriter implements DeliveryDispatcher.DeadLetterSink {
+final class DeadLetterWriter implements FailureResolver.DeadLetterSink {
 
     private static final int MAX_ERROR_LENGTH = 2_000;
 

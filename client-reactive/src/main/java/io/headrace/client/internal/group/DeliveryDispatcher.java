@@ -5,11 +5,11 @@ import io.headrace.client.ConsumerOptions;
 import io.headrace.client.DeserializationException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
-import io.headrace.client.FailurePolicy;
+import io.headrace.client.HandlerException;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.Serializer;
-import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
@@ -17,11 +17,11 @@ import io.headrace.client.internal.group.DeliveryWindow.State;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.headrace.client.internal.read.EventDecoder;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,30 +29,27 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Emits deliveries and applies the retry and failure policies. An event counts as processed once it and all previous
+ * Emits deliveries and tracks their responses. The position advances past an event once it and all previous
  * events in its segment have been acknowledged and, if there is an {@link OutputCommitter}, committed. Checkpoints are
  * passed immediately at that position, so a slow member never blocks the others. Confined to the event loop.
  */
-final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>> {
+final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>, FailureResolver.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryDispatcher.class);
 
     /**
-     * How long a segment that is being released continues with the events that precede already processed ones. The
-     * next owner resumes at the first gap, so abandoning them causes duplicates, whereas waiting delays the handover.
+     * How long a segment that is being released continues with the events that precede already processed ones. A
+     * Pravega reader or a transformer resumes at the first gap and repeats the rest, whereas waiting delays the handover.
      */
     private static final Duration GAP_CLOSING_TIME = Duration.ofSeconds(1);
 
-    /** Writes an event to the dead-letter stream. */
-    @FunctionalInterface
-    interface DeadLetterSink {
-        Future<Void> write(StreamName stream, Event<ByteBuffer> event, int attempts, Throwable cause);
-    }
+    private static final Duration MAX_PROBE_INTERVAL = Duration.ofSeconds(1);
 
     /** The lifecycle of an open segment. */
     private enum Phase {
@@ -79,12 +76,12 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     private final SegmentSource<ByteBuffer> source;
     private final Serializer<T> serializer;
     private final ConsumerOptions options;
-    private final boolean isOrdered;
-    private final DeadLetterSink deadLetters;
+    private final ConsumerState consumer;
+    private final FailureResolver failures;
     private final @Nullable OutputCommitter committer;
 
     private final Map<String, Segment> segments = new LinkedHashMap<>();
-    private final Deque<Entry> ready = new ArrayDeque<>();
+    private final DeliveryQueue ready = new DeliveryQueue();
     private final AtomicBoolean isStaleResponseLogged = new AtomicBoolean();
 
     private @Nullable Owner owner;
@@ -95,26 +92,28 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     private long pendingBytes;
     private long nowNanos;
     private Cancellable timeoutTimer = () -> {};
+    private boolean isAwaitingProbe;
+
+    /** Null until {@link #finishCalls} is called. */
+    private volatile @Nullable Promise<Void> callsFinished;
+
     private volatile boolean isStopped;
 
-    /**
-     * @param isOrdered whether an event is delivered only after the previous event with its key has been processed
-     * @param committer commits the output of processed events, or null if they have none
-     */
+    /** @param committer commits the output of processed events, or null if they have none */
     DeliveryDispatcher(
             GroupEnvironment environment,
             SegmentSource<ByteBuffer> source,
             Serializer<T> serializer,
             ConsumerOptions options,
-            boolean isOrdered,
-            DeadLetterSink deadLetters,
+            ConsumerState consumer,
+            FailureResolver.DeadLetterSink deadLetters,
             @Nullable OutputCommitter committer) {
         this.environment = environment;
         this.source = source;
         this.serializer = serializer;
         this.options = options;
-        this.isOrdered = isOrdered;
-        this.deadLetters = deadLetters;
+        this.consumer = consumer;
+        this.failures = new FailureResolver(options, deadLetters, this);
         this.committer = committer;
     }
 
@@ -136,8 +135,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     @Override
-    public void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished) {
-        segments.put(segment, new Segment(new DeliveryWindow(segment, isOrdered, ready)));
+    public void open(
+            String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
+        segments.put(segment, new Segment(new DeliveryWindow(segment, options.keyOrder(), ready, progress)));
         if (committer != null) {
             committer.onSegmentAcquired();
         }
@@ -151,10 +151,12 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             source.stop(name);
             segment.phase = Phase.CLOSING_GAPS;
             segment.window.abandonUnstarted();
+            recall(segment);
             var unused = environment.schedule(GAP_CLOSING_TIME, () -> {
                 if (!isStopped && segments.get(name) == segment) {
                     segment.phase = Phase.ABANDONING;
                     segment.window.abandonWaiting();
+                    recall(segment);
                     onWindowChanged(segment);
                 }
             });
@@ -162,6 +164,13 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             segment.phase = Phase.FINISHED;
         }
         onWindowChanged(segment);
+    }
+
+    private void recall(Segment segment) {
+        segment.window
+                .deliveries()
+                .toList()
+                .forEach(consumer.hasHandler ? PendingDelivery::withdraw : PendingDelivery::recall);
     }
 
     @Override
@@ -172,6 +181,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public void close(String name) {
+        segment(name).window.abandonWaiting();
         pendingBytes -= segment(name).window.bytes();
         segments.remove(name);
         source.close(name);
@@ -182,6 +192,11 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     @Override
     public long processedOffset(String name) {
         return segment(name).window.firstOffset().orElse(source.offset(name));
+    }
+
+    @Override
+    public SegmentProgress progress(String name, int maxEntries) {
+        return segment(name).window.progress(source.offset(name), committer != null, maxEntries);
     }
 
     @Override
@@ -206,11 +221,25 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public boolean hasNext() {
-        if (isStopped || (ready.isEmpty() && (isFull() || !source.hasNext()))) {
+        if ((ready.isEmpty() && !canRead()) || (isAwaitingProbe && ready.isOutage())) {
             return false;
         }
-        nowNanos = environment.nanoTime();
-        return owner().hasLease(nowNanos);
+        nowNanos = nanoTime();
+        return mayStartCall(nowNanos);
+    }
+
+    /** Thread-safe. */
+    boolean mayStartCall(long nanos) {
+        return !isStopped && callsFinished == null && consumer.isRunning() && owner().hasLease(nanos);
+    }
+
+    /** Thread-safe. */
+    long nanoTime() {
+        return environment.nanoTime();
+    }
+
+    private boolean canRead() {
+        return !isStopped && !isFull() && source.hasNext();
     }
 
     /** Each segment may hold one event regardless of its share, so many segments also need a common limit. */
@@ -220,18 +249,28 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public void emitNext(Consumer<PendingDelivery<T>> emitter) {
-        if (!ready.isEmpty()) {
+        if (consumer.maxBatchEvents > 1) {
+            for (int count = 0; count < consumer.maxBatchEvents && canRead(); count++) {
+                read(() -> {});
+            }
             deliverNext(emitter);
-            return;
+        } else if (ready.needsNewEvent() && canRead()) {
+            // Deliver within the callback, because the source may fail or finish as soon as it returns.
+            read(() -> deliverNext(emitter));
+        } else {
+            deliverNext(emitter);
         }
-        // Deliver within the callback, because the source may fail or finish as soon as it returns.
+    }
+
+    private void read(Runnable onAdded) {
         source.emitNext(event -> {
             Segment segment = segment(event.pointer().segment());
             emitting = segment;
             long before = segment.window.bytes();
             segment.window.add(event);
             pendingBytes += segment.window.bytes() - before;
-            deliverNext(emitter);
+            advance(segment.window);
+            onAdded.run();
         });
         Segment emitted = emitting;
         emitting = null;
@@ -241,22 +280,38 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     private void deliverNext(Consumer<PendingDelivery<T>> emitter) {
-        Entry entry = ready.poll();
-        if (entry == null) {
+        List<Entry> entries = isStopped ? List.of() : ready.poll(consumer.maxBatchEvents);
+        if (entries.isEmpty()) {
             return;
         }
-        entry.state = State.IN_PROGRESS;
-        entry.attempts++;
-        Event<T> event;
+        for (Entry entry : entries) {
+            entry.state = State.IN_PROGRESS;
+            entry.wasDelivered = true;
+        }
+        List<Event<T>> events;
         try {
-            event = entry.event.map(bytes -> EventDecoder.value(serializer, entry.event.pointer(), bytes.duplicate()));
+            events = entries.size() == 1
+                    ? List.of(decode(entries.get(0)))
+                    : entries.stream().map(this::decode).toList();
         } catch (DeserializationException e) {
-            onFailed(entry, e);
+            onFailed(entries, HandlerException.permanent(e));
             return;
         }
-        PendingDelivery<T> delivery = new PendingDelivery<>(this, entry, event, nowNanos);
-        entry.delivery = delivery;
+        if (ready.isOutage()) {
+            isAwaitingProbe = true;
+            var unused = environment.schedule(
+                    Collections.min(List.of(options.retry().initialDelay(), MAX_PROBE_INTERVAL)), () -> {
+                        isAwaitingProbe = false;
+                        owner().wakeSubscriber();
+                    });
+        }
+        PendingDelivery<T> delivery = new PendingDelivery<>(this, entries, events, nowNanos);
+        entries.forEach(entry -> entry.delivery = delivery);
         emitter.accept(delivery);
+    }
+
+    private Event<T> decode(Entry entry) {
+        return entry.event.map(bytes -> EventDecoder.value(serializer, entry.event.pointer(), bytes.duplicate()));
     }
 
     /**
@@ -266,12 +321,6 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
      */
     boolean respond(PendingDelivery<T> delivery, Runnable response) {
         if (isStopped) {
-            if (!isStaleResponseLogged.getAndSet(true)) {
-                LOG.warn(
-                        "Ignoring the acknowledgement of event {} because the reader has left its group; the event will"
-                                + " be delivered again",
-                        delivery.event().pointer());
-            }
             return false;
         }
         if (environment.inLoop()) {
@@ -283,21 +332,38 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     private void applyResponse(PendingDelivery<T> delivery, Runnable response) {
-        if (!isStopped && delivery.entry.delivery == delivery) {
-            delivery.entry.delivery = null;
+        if (!isStopped) {
+            delivery.entries.forEach(entry -> entry.delivery = null);
             response.run();
         }
     }
 
-    void onProcessed(Entry entry, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
+    /** Thread-safe. */
+    void logStaleAcknowledgement(EventPointer event) {
+        if (!isStaleResponseLogged.getAndSet(true)) {
+            LOG.warn(
+                    "Event {} will be delivered again: it was acknowledged after the reader had left its group", event);
+        }
+    }
+
+    void onAcknowledged(List<Entry> entries, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
+        ready.onCallSucceeded();
+        entries.forEach(entry -> onProcessed(entry, output, outputBytes));
+    }
+
+    private void onProcessed(Entry entry, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
         entry.window.onProcessed(entry, output, outputBytes);
         pendingBytes += outputBytes;
-        while (committer == null && entry.window.hasProcessedPrefix()) {
-            removeFirst(entry.window);
-        }
+        advance(entry.window);
         // After a synchronous acknowledgement, emitNext updates the flow control and the subscriber's turn continues.
         if (committer != null || emitting == null || emitting.window != entry.window) {
             onWindowChanged(segment(entry.window.segment));
+        }
+    }
+
+    private void advance(DeliveryWindow window) {
+        while (committer == null && window.hasProcessedPrefix()) {
+            removeFirst(window);
         }
     }
 
@@ -307,68 +373,56 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         pendingBytes -= before - window.bytes();
     }
 
-    void onFailed(Entry entry, Throwable cause) {
-        Segment segment = segment(entry.window.segment);
-        EventPointer pointer = entry.event.pointer();
-        entry.window.onFailed(entry);
-        if (entry.attempts < options.retry().maxAttempts()) {
-            LOG.debug("Attempt {} to process event {} failed", entry.attempts, pointer, cause);
-            retryLater(segment, entry);
-        } else if (options.onFailure() instanceof FailurePolicy.Skip) {
-            LOG.warn("Skipping event {} after {} failed attempts", pointer, entry.attempts, cause);
-            onProcessed(entry, List.of(), 0);
-        } else if (options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
-            sendToDeadLetters(entry, cause, policy);
+    /** A batch that never started can be delivered as a batch again. */
+    void onWithdrawn(List<Entry> entries) {
+        entries.forEach(entry -> entry.wasDelivered = entries.size() == 1);
+        onReleased(entries);
+    }
+
+    void onReleased(List<Entry> entries) {
+        entries.forEach(entry -> entry.window.requeue(entry));
+        entries.stream().map(entry -> segment(entry.window.segment)).distinct().forEach(segment -> {
+            if (segment.phase == Phase.CLOSING_GAPS || segment.phase == Phase.ABANDONING) {
+                segment.window.abandonWaiting();
+            }
+            onWindowChanged(segment);
+        });
+    }
+
+    /** A failure is not charged if the bad event is unknown, or if the application's shutdown may have caused it. */
+    void onFailed(List<Entry> entries, Throwable cause) {
+        if (entries.size() > 1 || consumer.isClosing || callsFinished != null) {
+            LOG.debug("Processing {} events failed", entries.size(), cause);
+            onReleased(entries);
         } else {
-            owner().fail(new ProcessingException(
-                    pointer,
-                    "could not be processed in " + entry.attempts + (entry.attempts == 1 ? " attempt: " : " attempts: ")
-                            + cause + "; fix the cause, or set a FailurePolicy that skips or dead-letters the event",
-                    cause));
-            return;
+            failures.resolve(entries.get(0), cause);
+        }
+    }
+
+    @Override
+    public void onRetry(Entry entry, Duration delay) {
+        Segment segment = segment(entry.window.segment);
+        ready.onCallFailed();
+        entry.state = State.WAITING;
+        if (segment.phase == Phase.ABANDONING || isStopped) {
+            segment.window.abandonWaiting();
+        } else {
+            entry.retryTimer = environment.schedule(delay, () -> {
+                ready.add(entry);
+                owner().wakeSubscriber();
+            });
         }
         onWindowChanged(segment);
     }
 
-    private void retryLater(Segment segment, Entry entry) {
-        entry.state = State.WAITING;
-        if (segment.phase == Phase.ABANDONING) {
-            segment.window.abandonWaiting();
-            return;
-        }
-        var unused = environment.schedule(options.retry().delayAfter(entry.attempts), () -> {
-            if (!isStopped && entry.state == State.WAITING) {
-                // The oldest events hold back the position, so retries go first.
-                ready.addFirst(entry);
-                owner().wakeSubscriber();
-            }
-        });
+    @Override
+    public void onDiscarded(Entry entry) {
+        onProcessed(entry, List.of(), 0);
     }
 
-    private void sendToDeadLetters(Entry entry, Throwable cause, FailurePolicy.SendToDeadLetters policy) {
-        EventPointer pointer = entry.event.pointer();
-        deadLetters.write(policy.stream(), entry.event, entry.attempts, cause).onComplete(written -> {
-            if (isStopped) {
-                return;
-            }
-            if (written.succeeded()) {
-                LOG.warn(
-                        "Moved event {} to {} after {} failed attempts: {}",
-                        pointer,
-                        policy.stream(),
-                        entry.attempts,
-                        cause.toString());
-                onProcessed(entry, List.of(), 0);
-            } else if (written.cause() instanceof UnavailableException outage) {
-                owner().fail(outage);
-            } else {
-                owner().fail(new ProcessingException(
-                        pointer,
-                        "could not be processed (" + cause + ") or written to the dead-letter stream " + policy.stream()
-                                + ": " + written.cause().getMessage(),
-                        written.cause()));
-            }
-        });
+    @Override
+    public void onFatal(HeadraceException cause) {
+        finishCalls().onComplete(finished -> owner().fail(cause));
     }
 
     private void onWindowChanged(Segment segment) {
@@ -382,6 +436,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         } else if (isWindingDown) {
             owner().wakeMember();
         }
+        checkCallsFinished();
     }
 
     /** Pauses a segment that has used its share of the limits, so that it cannot starve the others. */
@@ -392,9 +447,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         DeliveryWindow window = segment.window;
         long count = segments.size();
         boolean shouldPause = window.size() * count >= options.maxPendingEvents()
-                || window.bytes() * count >= options.maxPendingBytes()
-                // Without key order in the window, later events would overtake the failed one.
-                || (!isOrdered && window.hasFailures());
+                || window.bytes() * count >= options.maxPendingBytes();
         if (shouldPause != segment.isPaused) {
             segment.isPaused = shouldPause;
             source.setPaused(window.segment, shouldPause);
@@ -429,29 +482,76 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         });
     }
 
+    private Stream<PendingDelivery<?>> deliveries() {
+        return segments.values().stream().flatMap(segment -> segment.window.deliveries());
+    }
+
     private void checkTimeouts() {
-        long deadline = environment.nanoTime() - options.ackTimeout().toNanos();
-        List<PendingDelivery<?>> overdue = new ArrayList<>();
-        for (Segment segment : segments.values()) {
-            for (Entry entry : segment.window.entries()) {
-                if (entry.delivery != null && entry.delivery.deliveredAtNanos - deadline < 0) {
-                    overdue.add(entry.delivery);
-                }
-            }
+        long now = nanoTime();
+        List<PendingDelivery<?>> overdue = deliveries()
+                .filter(delivery -> delivery.isOverdue(now, options.ackTimeout()))
+                .toList();
+        if (consumer.hasHandler) {
+            overdue.forEach(PendingDelivery::timeOut);
+        } else if (!overdue.isEmpty()) {
+            // The subscriber may still be working on the event, so a redelivery could overtake it.
+            owner().fail(new ProcessingException(
+                    overdue.get(0).event().pointer(),
+                    "was not acknowledged within " + options.ackTimeout().toMillis()
+                            + " ms; call ack or nack for every delivery, or increase ConsumerOptions.ackTimeout",
+                    null));
         }
-        for (PendingDelivery<?> delivery : overdue) {
-            Runnable interrupt = delivery.timeoutAction();
-            if (interrupt != null) {
-                interrupt.run();
-            } else {
-                // The subscriber may still be working on the event, so a redelivery could overtake it.
-                owner().fail(new ProcessingException(
-                        delivery.event().pointer(),
-                        "was not acknowledged within " + options.ackTimeout().toMillis()
-                                + " ms; call ack or nack for every delivery, or increase ConsumerOptions.ackTimeout",
-                        null));
-                return;
-            }
+    }
+
+    @Override
+    public void extendTimeout(EventPointer event) {
+        Segment segment = segments.get(event.segment());
+        if (segment != null) {
+            segment.window.deliveryOf(event).ifPresent(PendingDelivery::extendTimeout);
+        }
+    }
+
+    @Override
+    public Future<Void> finishCalls() {
+        Promise<Void> finished = Objects.requireNonNullElseGet(callsFinished, Promise::promise);
+        if (callsFinished == null) {
+            callsFinished = finished;
+            Cancellable timer = environment.schedule(options.drainTimeout(), () -> finished.tryFail(drainError()));
+            finished.future().onComplete(result -> timer.cancel());
+            segments.values().forEach(this::recall);
+            checkCallsFinished();
+        }
+        return finished.future();
+    }
+
+    @Override
+    public boolean isFinishing() {
+        return callsFinished != null;
+    }
+
+    private HeadraceException drainError() {
+        String limit = " within the drain timeout of " + options.drainTimeout().toMillis() + " ms";
+        String remedy = ", and will be delivered again; shorten the call, or increase ConsumerOptions.drainTimeout";
+        return deliveries()
+                .findFirst()
+                .<HeadraceException>map(call ->
+                        new ProcessingException(call.event().pointer(), "was not processed" + limit + remedy, null))
+                .orElseGet(() -> new UnavailableException("the output was not committed" + limit));
+    }
+
+    private void checkCallsFinished() {
+        Promise<Void> finished = callsFinished;
+        if (finished == null
+                || (!isStopped && consumer.hasHandler && deliveries().findAny().isPresent())) {
+            return;
+        }
+        if (!isStopped
+                && committer != null
+                && segments.values().stream().anyMatch(open -> open.window.hasProcessedPrefix())) {
+            committer.commitNow();
+        } else {
+            // Deferred, because the listeners stop this dispatcher.
+            environment.execute(finished::tryComplete);
         }
     }
 
@@ -459,8 +559,11 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     public Future<Void> stop() {
         isStopped = true;
         timeoutTimer.cancel();
-        ready.clear();
         segments.keySet().forEach(source::stop);
-        return committer == null ? Future.succeededFuture() : committer.stop();
+        segments.values().forEach(segment -> segment.window.abandonWaiting());
+        segments.values().forEach(this::recall);
+        checkCallsFinished();
+        Future<Void> committed = committer == null ? Future.succeededFuture() : committer.stop();
+        return failures.pendingWrites().transform(ended -> committed);
     }
 }

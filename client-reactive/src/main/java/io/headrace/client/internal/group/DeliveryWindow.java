@@ -2,7 +2,9 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -10,7 +12,10 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,10 +44,15 @@ final class DeliveryWindow {
     static final class Entry {
         final DeliveryWindow window;
         final Event<ByteBuffer> event;
+        final long sequence;
         private final Object key;
 
         State state = State.WAITING;
-        int attempts;
+        int failures;
+        boolean wasDelivered;
+
+        /** Retains the whole dispatcher for up to a day, unless it is cancelled. */
+        Cancellable retryTimer = () -> {};
 
         /** The current attempt, or null unless the subscriber holds one. */
         @Nullable
@@ -51,13 +61,16 @@ final class DeliveryWindow {
         /** The records to commit together with this event. */
         List<StreamRecord<ByteBuffer>> output = List.of();
 
+        @Nullable
+        Entry nextWithKey;
+
+        private boolean hasUnprocessedPredecessor;
         private long bytes;
-        private boolean hasFailed;
-        private @Nullable Entry nextWithKey;
 
         private Entry(DeliveryWindow window, Event<ByteBuffer> event, Object key) {
             this.window = window;
             this.event = event;
+            this.sequence = window.ready.nextSequence();
             this.key = key;
             this.bytes = event.hasValue() ? event.pointer().length() : 0;
         }
@@ -67,7 +80,10 @@ final class DeliveryWindow {
     private final boolean isOrdered;
 
     /** Receives the entries that may be delivered. Shared by all of a member's windows. */
-    private final Deque<Entry> ready;
+    private final DeliveryQueue ready;
+
+    /** The progress that the segment's previous owners have stored. */
+    private final SegmentProgress inherited;
 
     /** All entries, in offset order. */
     private final Deque<Entry> entries = new ArrayDeque<>();
@@ -80,9 +96,9 @@ final class DeliveryWindow {
 
     private long bytes;
     private int unfinished;
-    private int failing;
 
-    DeliveryWindow(String segment, boolean isOrdered, Deque<Entry> ready) {
+    DeliveryWindow(String segment, boolean isOrdered, DeliveryQueue ready, SegmentProgress inherited) {
+        this.inherited = inherited;
         this.segment = segment;
         this.isOrdered = isOrdered;
         this.ready = ready;
@@ -94,6 +110,14 @@ final class DeliveryWindow {
         Entry entry = new Entry(this, event, key);
         entries.add(entry);
         bytes += entry.bytes;
+        if (!inherited.isEmpty()) {
+            long offset = event.pointer().offset();
+            if (inherited.isProcessed(offset)) {
+                entry.state = State.PROCESSED;
+                return;
+            }
+            entry.failures = inherited.failures().getOrDefault(offset, 0);
+        }
         unfinished++;
         if (!isOrdered) {
             ready.add(entry);
@@ -114,6 +138,7 @@ final class DeliveryWindow {
             ready.add(entry);
         } else {
             previous.nextWithKey = entry;
+            entry.hasUnprocessedPredecessor = true;
         }
     }
 
@@ -128,8 +153,12 @@ final class DeliveryWindow {
         }
         Entry next = entry.nextWithKey;
         entry.nextWithKey = null;
-        if (next != null && next.state == State.WAITING) {
-            ready.add(next);
+        if (next != null && next.state != State.ABANDONED) {
+            next.hasUnprocessedPredecessor = false;
+            // Otherwise, it belongs to the same batch.
+            if (next.state == State.WAITING) {
+                ready.add(next);
+            }
         } else {
             // If the next entry has been abandoned, so have all later ones with this key.
             lastByKey.remove(entry.key);
@@ -142,16 +171,13 @@ final class DeliveryWindow {
     private void finish(Entry entry, State state) {
         entry.state = state;
         unfinished--;
-        if (entry.hasFailed) {
-            failing--;
-        }
     }
 
-    /** Records a failed attempt. The entry continues to block its key. */
-    void onFailed(Entry entry) {
-        if (!entry.hasFailed) {
-            entry.hasFailed = true;
-            failing++;
+    /** Makes an entry deliverable again as soon as its key allows. */
+    void requeue(Entry entry) {
+        entry.state = State.WAITING;
+        if (!entry.hasUnprocessedPredecessor) {
+            ready.add(entry);
         }
     }
 
@@ -159,7 +185,7 @@ final class DeliveryWindow {
     void abandonUnstarted() {
         for (var newest = entries.descendingIterator(); newest.hasNext(); ) {
             Entry entry = newest.next();
-            if (entry.attempts > 0) {
+            if (entry.wasDelivered) {
                 break;
             }
             abandon(entry);
@@ -167,7 +193,7 @@ final class DeliveryWindow {
         removeAbandonedFromQueues();
     }
 
-    /** Abandons all entries that are not in progress. Processed events after them will be delivered again. */
+    /** Abandons all entries that are not in progress. */
     void abandonWaiting() {
         entries.forEach(this::abandon);
         removeAbandonedFromQueues();
@@ -175,13 +201,14 @@ final class DeliveryWindow {
 
     private void abandon(Entry entry) {
         if (entry.state == State.WAITING) {
+            entry.retryTimer.cancel();
             finish(entry, State.ABANDONED);
         }
     }
 
     private void removeAbandonedFromQueues() {
         held.removeIf(entry -> entry.state == State.ABANDONED);
-        ready.removeIf(entry -> entry.state == State.ABANDONED);
+        ready.removeAbandoned();
     }
 
     /** Returns the processed entries before the first gap. */
@@ -219,9 +246,26 @@ final class DeliveryWindow {
         return unfinished == 0;
     }
 
-    /** Returns whether a failed event has yet to be resolved. */
-    boolean hasFailures() {
-        return failing > 0;
+    /**
+     * Returns the progress to store.
+     *
+     * @param readOffset the offset of the next event to read, or a negative number at the end of the segment
+     * @param hasOutput whether processed events count only once their output has been committed
+     */
+    SegmentProgress progress(long readOffset, boolean hasOutput, int maxEntries) {
+        SegmentProgress.Builder progress = new SegmentProgress.Builder(maxEntries);
+        for (Entry entry : entries) {
+            EventPointer pointer = entry.event.pointer();
+            if (entry.state != State.PROCESSED) {
+                progress.addFailures(pointer.offset(), entry.failures);
+            } else if (!hasOutput) {
+                progress.addProcessed(pointer.offset(), pointer.offset() + pointer.length());
+            }
+        }
+        if (readOffset >= 0) {
+            progress.addTail(inherited, readOffset);
+        }
+        return progress.build(firstOffset().orElse(readOffset));
     }
 
     int size() {
@@ -233,7 +277,15 @@ final class DeliveryWindow {
         return bytes;
     }
 
-    Iterable<Entry> entries() {
-        return entries;
+    Optional<PendingDelivery<?>> deliveryOf(EventPointer event) {
+        return entries.stream()
+                .filter(entry -> entry.event.pointer().equals(event))
+                .findFirst()
+                .map(entry -> entry.delivery);
+    }
+
+    /** Returns the unanswered deliveries. A batch occurs once for each of its events. */
+    Stream<PendingDelivery<?>> deliveries() {
+        return entries.stream().<PendingDelivery<?>>map(entry -> entry.delivery).filter(Objects::nonNull);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.Position.SegmentPosition;
 import io.vertx.core.Future;
 import java.util.Map;
@@ -18,7 +19,7 @@ interface EventDispatcher<I> {
     /** The member on whose behalf a dispatcher works. */
     interface Owner {
 
-        /** Returns whether the session is certain to be valid at the given time. Only then may events be delivered. */
+        /** Returns whether the session is certain to be valid at the given time. Only then may events be delivered. Thread-safe. */
         boolean hasLease(long nanos);
 
         /** Signals that an item may be available for the subscriber. */
@@ -38,7 +39,7 @@ interface EventDispatcher<I> {
     void start(Owner owner, GroupState state);
 
     /** Starts reading a segment; see {@link SegmentSource#open}. */
-    void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished);
+    void open(String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished);
 
     /** Starts winding down a segment that will be released, or that has been read to its end. */
     void drain(String segment, boolean isReleasing);
@@ -51,6 +52,9 @@ interface EventDispatcher<I> {
 
     /** Returns the offset before which all events have been processed, at which another member would resume. */
     long processedOffset(String segment);
+
+    /** Returns the progress beyond {@link #processedOffset}, with up to {@code maxEntries} ranges and failure counts. */
+    SegmentProgress progress(String segment, int maxEntries);
 
     /** Returns the offset to report as the member's progress, which is not before {@link #processedOffset}. */
     long reportedOffset(String segment);
@@ -74,6 +78,18 @@ interface EventDispatcher<I> {
 
     /** Emits at most one item. */
     void emitNext(Consumer<I> emitter);
+
+    /** Restarts the timeout of the attempt that is processing an event, if there is one. */
+    void extendTimeout(EventPointer event);
+
+    /**
+     * Starts no further handler calls. The result succeeds once those in progress have ended and their output has been
+     * committed, and fails after the drain timeout. Idempotent.
+     */
+    Future<Void> finishCalls();
+
+    /** Returns whether {@link #finishCalls} has stopped the deliveries. */
+    boolean isFinishing();
 
     /** Stops delivering but retains the offsets. The result succeeds once they no longer change. Idempotent. */
     Future<Void> stop();

@@ -2,9 +2,11 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.Administration;
+import io.headrace.client.BatchHandler;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
+import io.headrace.client.EventConsumer;
 import io.headrace.client.EventHandler;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
@@ -15,28 +17,29 @@ import io.headrace.client.GroupEvent;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializer;
-import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamTransactions;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.SubscriberContext;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
-import io.reactivex.rxjava3.core.Single;
-import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one subscription to a {@code GroupReader} as a sequence of sessions. Each session is a
+ * Serves one consumer or subscription of a {@code GroupReader} as a sequence of sessions. Each session is a
  * {@link GroupSubscription}, and the next one starts if it fails with a transient error. Thread-safe.
  */
 public final class GroupConsumer<T> {
@@ -77,6 +80,7 @@ public final class GroupConsumer<T> {
     private final ReaderOptions readerOptions;
     private final ConsumerOptions options;
     private final Streams streams;
+    private final Consumer<Set<String>> assignmentListener;
     private final long leaseNanos;
 
     /** Sessions are numbered consecutively from here, so the consumer can recognize its own previous sessions. */
@@ -97,6 +101,7 @@ public final class GroupConsumer<T> {
             Serializer<T> serializer,
             ReaderOptions readerOptions,
             ConsumerOptions options,
+            Consumer<Set<String>> assignmentListener,
             Streams streams) {
         this.resources = resources;
         this.group = group;
@@ -105,79 +110,111 @@ public final class GroupConsumer<T> {
         this.readerOptions = readerOptions;
         this.options = options;
         this.streams = streams;
+        SubscriberContext context = resources.loop().subscriberContext();
+        this.assignmentListener = segments -> context.run(() -> ClientLoop.invokeSafely(assignmentListener, segments));
         this.leaseNanos = SessionMonitor.lease(options.sessionTimeout()).toNanos();
     }
 
     /** See {@code GroupReader.eventsAndCheckpoints}. */
     public Flowable<GroupEvent<T>> eventsAndCheckpoints() {
         return session(
+                new ConsumerState(false, 1, assignmentListener),
+                joined -> {},
                 serializer,
                 (environment, source, id) -> new CheckpointDispatcher<>(environment, source, options.ackTimeout()));
     }
 
     /** See {@code GroupReader.deliveries}. */
     public Flowable<Delivery<T>> deliveries() {
+        ConsumerState state = new ConsumerState(false, 1, assignmentListener);
         return checkDeadLetterStream()
-                .andThen(Flowable.<Delivery<T>>defer(() -> deliverySession(false, null))
+                .andThen(Flowable.<Delivery<T>>defer(() -> deliverySession(state, null))
                         .retry(this::mayRejoin));
     }
 
     /** See {@code GroupReader.handle}. */
-    public Completable handle(EventHandler<T> handler) {
-        EventHandler<T> traced = traced(handler);
-        return process(
-                null, delivery -> new HandlerInvocation<>(delivery, traced, delivery::ack, options.ackTimeout()));
+    public EventConsumer handle(EventHandler<T> handler) {
+        return handleBatches(1, traced(handler));
+    }
+
+    /** See {@code GroupReader.handleBatches}. */
+    public EventConsumer handleBatches(int maxEvents, BatchHandler<T> handler) {
+        ConsumerState state = new ConsumerState(true, maxEvents, assignmentListener);
+        return start(
+                state,
+                process(
+                        state,
+                        null,
+                        delivery -> new HandlerInvocation<>(delivery, handler, delivery::ack, options.ackTimeout())));
     }
 
     /** See {@code GroupReader.transform}. */
-    public <R> Completable transform(
+    public <R> EventConsumer transform(
             StreamName output, Serializer<R> outputSerializer, EventTransformer<T, R> transformer) {
-        Single<StreamConfiguration> checked = checkNotRead(output, "output stream " + output)
-                .andThen(streams.administration().configuration(output));
-        return checked.flatMapCompletable(settings -> process(output, delivery -> {
-            OutputBuffer results = new OutputBuffer(settings.format(), options.maxPendingBytes());
-            return new HandlerInvocation<>(
-                    delivery,
-                    traced(event -> Flowable.fromPublisher(transformer.transform(event))
-                            .doOnNext(record -> results.add(record, outputSerializer))
-                            .ignoreElements()),
-                    () -> results.acknowledge(delivery),
-                    options.ackTimeout());
-        }));
+        ConsumerState state = new ConsumerState(true, 1, assignmentListener);
+        Completable sessions = streams.administration()
+                .configuration(output)
+                .flatMapCompletable(settings -> process(state, output, delivery -> {
+                    OutputBuffer results = new OutputBuffer(settings.format(), options.maxPendingBytes());
+                    return new HandlerInvocation<>(
+                            delivery,
+                            traced(event -> Flowable.fromPublisher(transformer.transform(event))
+                                    .doOnNext(record -> results.add(record, outputSerializer))
+                                    .ignoreElements()),
+                            () -> results.acknowledge(delivery),
+                            options.ackTimeout());
+                }));
+        return start(state, sessions);
     }
 
-    private EventHandler<T> traced(EventHandler<T> handler) {
+    private EventConsumer start(ConsumerState state, Completable sessions) {
+        RunningConsumer consumer = new RunningConsumer(resources.loop(), state, () -> Optional.ofNullable(current));
+        consumer.start(
+                "Reader " + name + " of reader group " + group,
+                checkDeadLetterStream().andThen(sessions));
+        return consumer;
+    }
+
+    /** Adapts a handler to batches of one event. */
+    private BatchHandler<T> traced(EventHandler<T> handler) {
         EventTracer tracer = EventTracer.of(resources);
         return tracer == null
-                ? handler
-                : event -> tracer.traceHandler(group.name(), event, Completable.defer(() -> handler.handle(event)));
+                ? events -> handler.handle(events.get(0))
+                : events -> tracer.traceHandler(
+                        group.name(), events.get(0), Completable.defer(() -> handler.handle(events.get(0))));
     }
 
     /** Rejoins outside of the handlers, so that the calls of an expired session are disposed first. */
-    private Completable process(@Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
-        Completable handling = Flowable.defer(() -> deliverySession(true, output))
+    private Completable process(
+            ConsumerState state, @Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
+        return Flowable.defer(() -> deliverySession(state, output))
                 .flatMapCompletable(invocation::apply, false, options.concurrency())
-                .retry(this::mayRejoin);
-        // The last handler may complete on any thread.
-        return resources.loop().onSubscriberContext(checkDeadLetterStream().andThen(handling));
+                .retry(cause -> !state.isClosing && mayRejoin(cause));
     }
 
     /** Verifies the policy's stream, if any, so that a mistake shows at startup instead of at the first failure. */
     private Completable checkDeadLetterStream() {
         if (options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
-            return DeadLetterWriter.checkFormat(streams, policy.stream())
-                    .andThen(checkNotRead(policy.stream(), "dead-letter stream " + policy.stream()));
+            return DeadLetterWriter.checkFormat(streams, policy.stream());
         }
         return Completable.complete();
     }
 
-    private Completable checkNotRead(StreamName stream, String subject) {
-        return resources.loop().completable(() -> new GroupCalls(resources.controller())
-                .get(group.scope(), group.name())
-                .compose(config -> config.settings().streams().containsKey(stream.toString())
-                        ? Future.failedFuture(new ConflictException(subject + " is read by reader group " + group
-                                + ", so events would circulate; use another stream"))
-                        : Future.succeededFuture()));
+    /** Runs at each join, because a reset can add streams to the group. */
+    private void checkNoCycle(GroupState joined, @Nullable StreamName output) {
+        if (output != null) {
+            checkNotRead(joined, output, "output stream ");
+        }
+        if (options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+            checkNotRead(joined, policy.stream(), "dead-letter stream ");
+        }
+    }
+
+    private void checkNotRead(GroupState joined, StreamName stream, String role) {
+        if (joined.config().settings().streams().containsKey(stream.toString())) {
+            throw new ConflictException(role + stream + " is read by reader group " + group
+                    + ", so events would circulate; use another stream");
+        }
     }
 
     /**
@@ -199,16 +236,18 @@ public final class GroupConsumer<T> {
         LOG.warn("Processing event {} {}", pointer, problem);
     }
 
-    private Flowable<PendingDelivery<T>> deliverySession(boolean isOrdered, @Nullable StreamName output) {
+    private Flowable<PendingDelivery<T>> deliverySession(ConsumerState state, @Nullable StreamName output) {
         DeadLetterWriter deadLetters = new DeadLetterWriter(resources.loop(), streams, group);
         return this.<ByteBuffer, PendingDelivery<T>>session(
+                        state,
+                        joined -> checkNoCycle(joined, output),
                         RAW,
                         (environment, source, id) -> new DeliveryDispatcher<>(
                                 environment,
                                 source,
                                 serializer,
                                 options,
-                                isOrdered,
+                                state,
                                 deadLetters,
                                 output == null
                                         ? null
@@ -221,13 +260,17 @@ public final class GroupConsumer<T> {
                 .doFinally(deadLetters::close);
     }
 
-    private <E, I> Flowable<I> session(Serializer<E> events, GroupSubscription.DispatcherFactory<E, I> dispatchers) {
+    private <E, I> Flowable<I> session(
+            ConsumerState state,
+            Consumer<GroupState> joinCheck,
+            Serializer<E> events,
+            GroupSubscription.DispatcherFactory<E, I> dispatchers) {
         return Flowable.fromPublisher(subscriber -> {
             long count = sessionCount;
             sessionCount = count + 1;
             MemberId id = new MemberId(name, options.sessionTimeout(), firstSession + count);
             GroupSubscription<E, I> subscription = new GroupSubscription<>(
-                    resources, group, id, events, readerOptions, options, dispatchers, subscriber);
+                    resources, group, id, events, readerOptions, options, state, joinCheck, dispatchers, subscriber);
             GroupSubscription<?, ?> previous = current;
             current = subscription;
             if (previous == null) {

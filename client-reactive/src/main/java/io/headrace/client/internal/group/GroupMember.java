@@ -2,19 +2,16 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.ClosedException;
-import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
-import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.client.internal.group.GroupRecord.PassCheckpoint;
-import io.headrace.client.internal.group.GroupRecord.SetPublished;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;
@@ -25,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -44,9 +42,6 @@ final class GroupMember implements EventDispatcher.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
-    /** The name of a checkpoint that is never created. Passing it only stores the member's offsets. */
-    private static final String COMMIT = "_COMMIT_";
-
     /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
     private static final Duration RESET_TIMEOUT = Duration.ofSeconds(10);
 
@@ -58,6 +53,9 @@ final class GroupMember implements EventDispatcher.Owner {
 
         /** Called when a finished segment turns out to have been deleted. */
         void onSegmentDeleted(String segment, NotFoundException cause);
+
+        /** Called after each poll with the member's segments. */
+        void onAssignment(Set<String> segments);
 
         void onEndOfData();
 
@@ -96,7 +94,7 @@ final class GroupMember implements EventDispatcher.Owner {
     /** When the last successful update was planned. Every update contains a heartbeat. */
     private long heartbeatAtNanos;
 
-    private long leaseEndNanos;
+    private volatile long leaseEndNanos;
     private long checkpointAtNanos;
 
     /** The last time this member observed no reset in progress or attempted to complete one. */
@@ -127,10 +125,12 @@ final class GroupMember implements EventDispatcher.Owner {
     /**
      * Joins the group, replacing any member with the same name. Call {@link #start} afterwards.
      *
+     * @param check throws if the member must not join the given state
      * @param mayReplace whether the member with the given ID may be replaced; if not, the result fails
      */
-    Future<GroupState> join(Predicate<String> mayReplace) {
+    Future<GroupState> join(Consumer<GroupState> check, Predicate<String> mayReplace) {
         return write(environment::update, state -> {
+                    check.accept(state);
                     GroupUpdate update = new GroupUpdate(state);
                     List<String> namesakes = GroupView.membersNamed(state, memberId.name());
                     if (!namesakes.stream().allMatch(mayReplace)) {
@@ -188,16 +188,23 @@ final class GroupMember implements EventDispatcher.Owner {
             return;
         }
         String reader = "reader " + memberId.name() + " in reader group " + group;
-        if (!state.config().equals(latest().config())) {
-            throw new ClosedException(reader + " must rejoin, because the group was reset or recreated");
+        if (!state.config().id().equals(latest().config().id())) {
+            throw new ClosedException(reader + " was removed, because the group was deleted and recreated");
         } else if (!GroupView.membersNamed(state, memberId.name()).isEmpty()) {
             throw fencedError();
+        } else if (!state.config().equals(latest().config()) || state.updating() || latest().updating()) {
+            throw resetError();
         } else if (!hasLease(environment.nanoTime())) {
             throw new UnavailableException("the session of " + reader + " expired after "
                     + memberId.timeout().toMillis() + " ms without a heartbeat; if pauses of this length are expected,"
                     + " increase ConsumerOptions.sessionTimeout");
         }
         throw new ClosedException(reader + " was marked offline");
+    }
+
+    private HeadraceException resetError() {
+        return new UnavailableException(
+                "reader " + memberId.name() + " must rejoin reader group " + group + ", because the group was reset");
     }
 
     HeadraceException fencedError() {
@@ -220,6 +227,11 @@ final class GroupMember implements EventDispatcher.Owner {
         long now = environment.nanoTime();
         sessions.observe(state, now, environment.currentTimeMillis());
         completeStalledReset(state, now);
+        if (state.updating()
+                && dispatcher.needsCheckpoints()
+                && !state.segmentsOf(id).isEmpty()) {
+            throw resetError(); // releasing the segments would require a checkpoint
+        }
         String checkpoint = state.checkpoints()
                 .nextFor(id)
                 .filter(name -> !CheckpointState.isSilent(name))
@@ -307,17 +319,20 @@ final class GroupMember implements EventDispatcher.Owner {
         SortedMap<String, Long> reported = assignment.reportedOffsets(state);
         reported.entrySet().removeAll(state.lastRead().entrySet());
         long elapsed = now - heartbeatAtNanos;
-        boolean hasProgress = !processed.isEmpty() || !reported.isEmpty();
+        boolean isHeartbeatDue =
+                elapsed >= SessionMonitor.heartbeatInterval(memberId.timeout()).toNanos();
         if (update.isEmpty()
-                && elapsed
-                        < SessionMonitor.heartbeatInterval(memberId.timeout()).toNanos()
-                && !(hasProgress && elapsed >= options.commitInterval().toNanos())) {
+                && !isHeartbeatDue
+                && elapsed < options.commitInterval().toNanos()) {
             return;
         }
-        if (!processed.isEmpty()) {
-            update.add(new PassCheckpoint(COMMIT, id, processed));
+        Map<String, SegmentProgress> progress = assignment.changedProgress(state);
+        if (!processed.isEmpty() || !progress.isEmpty()) {
+            update.add(PassCheckpoint.commit(id, processed, progress));
         }
-        update.add(heartbeat(state, reported));
+        if (!update.isEmpty() || isHeartbeatDue || !reported.isEmpty()) {
+            update.add(heartbeat(state, reported));
+        }
     }
 
     private UpdateDistance heartbeat(GroupState state, Map<String, Long> offsets) {
@@ -335,8 +350,9 @@ final class GroupMember implements EventDispatcher.Owner {
         latest = state;
         logRemovedMembers(before, state);
         assignment.reconcile(state, environment.nanoTime());
+        listener.onAssignment(state.segmentsOf(id).keySet());
         if (publication.isComplete()) {
-            publication = publish(state).onFailure(this::fail);
+            publication = CheckpointPublisher.publish(environment, state).onFailure(this::fail);
         }
         if (state.isAtEnd() && state.checkpoints().nextFor(id).isEmpty() && dispatcher.isIdle()) {
             listener.onEndOfData();
@@ -382,32 +398,6 @@ final class GroupMember implements EventDispatcher.Owner {
         }
     }
 
-    /** Publishes the last checkpoint to the controller, unless it is already published. */
-    private Future<Void> publish(GroupState state) {
-        SortedMap<String, Long> last = state.checkpoints().last();
-        if (state.config().settings().retention() != Retention.BY_CHECKPOINT
-                || state.checkpoints().lastPublished()
-                || last.isEmpty()) {
-            return Future.succeededFuture();
-        }
-        // A rejection is not fatal: the group may be resetting, or the stream may have been deleted. Publishing is
-        // attempted again at the next checkpoint.
-        List<Future<Void>> calls = StreamCutConverter.byStream(last).values().stream()
-                .map(cut -> environment
-                        .publishCut(state.config(), cut)
-                        .recover(cause -> cause instanceof ConflictException || cause instanceof NotFoundException
-                                ? Future.succeededFuture()
-                                : Future.failedFuture(cause)))
-                .toList();
-        return Future.all(calls)
-                .compose(published ->
-                        environment.update(current -> !current.checkpoints().lastPublished()
-                                        && current.checkpoints().last().equals(last)
-                                ? List.of(new SetPublished(true))
-                                : List.of()))
-                .mapEmpty();
-    }
-
     private void resolveSuccessors(String segment, Consumer<Map<String, FutureSegment>> onResolved) {
         environment
                 .successors(segment, latest())
@@ -448,7 +438,7 @@ final class GroupMember implements EventDispatcher.Owner {
     public Future<Void> commit(Map<String, Long> offsets) {
         return write(environment::commit, state -> {
                     checkMembership(state);
-                    return List.of(new PassCheckpoint(COMMIT, id, offsets), heartbeat(state, offsets));
+                    return List.of(PassCheckpoint.commit(id, offsets, Map.of()), heartbeat(state, offsets));
                 })
                 .mapEmpty();
     }
@@ -479,8 +469,15 @@ final class GroupMember implements EventDispatcher.Owner {
      * @param offsets computes the resume offsets
      */
     Future<Void> leave(Function<GroupState, Map<String, Long>> offsets) {
-        return stop().compose(stopped -> environment.update(state ->
-                        state.isOnline(id) ? ReaderRemoval.records(state, id, offsets.apply(state)) : List.of()))
-                .compose(this::publish);
+        return stop().compose(stopped -> environment.update(
+                        state -> state.isOnline(id) ? leaveRecords(state, offsets.apply(state)) : List.of()))
+                .compose(state -> CheckpointPublisher.publish(environment, state));
+    }
+
+    private List<GroupRecord> leaveRecords(GroupState state, Map<String, Long> offsets) {
+        GroupUpdate update = new GroupUpdate(state);
+        assignment.addProgress(update, assignment.changedProgress(state));
+        update.addAll(ReaderRemoval.records(update.state(), id, offsets));
+        return update.records();
     }
 }

@@ -79,10 +79,26 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** Records that a reader has passed a checkpoint, with its offsets in all assigned segments. */
-    record PassCheckpoint(String checkpoint, String reader, Map<String, Long> offsets) implements GroupRecord {
+    /**
+     * Records that a reader has passed a checkpoint, with its offsets in all assigned segments.
+     *
+     * @param progress replaces the progress in these segments; other clients ignore it
+     */
+    record PassCheckpoint(
+            String checkpoint, String reader, Map<String, Long> offsets, Map<String, SegmentProgress> progress)
+            implements GroupRecord {
         public PassCheckpoint {
             offsets = Map.copyOf(offsets);
+            progress = Map.copyOf(progress);
+        }
+
+        public PassCheckpoint(String checkpoint, String reader, Map<String, Long> offsets) {
+            this(checkpoint, reader, offsets, Map.of());
+        }
+
+        /** Passes a checkpoint that is never created, which only stores the offsets and the progress. */
+        static PassCheckpoint commit(String reader, Map<String, Long> offsets, Map<String, SegmentProgress> progress) {
+            return new PassCheckpoint("_COMMIT_", reader, offsets, progress);
         }
     }
 

@@ -44,6 +44,7 @@ import java.util.function.BiConsumer;
  * @param lastRead the offsets last reported by readers
  * @param ranges the known key ranges by segment
  * @param updating whether a reset is in progress
+ * @param progress the progress beyond the stored offsets, by segment; absent from the snapshots of other clients
  */
 public record GroupState(
         GroupConfig config,
@@ -55,7 +56,8 @@ public record GroupState(
         SortedMap<String, Long> lastRead,
         SortedMap<String, KeyRange> ranges,
         CheckpointState checkpoints,
-        boolean updating) {
+        boolean updating,
+        SortedMap<String, SegmentProgress> progress) {
     /** Smaller distances are clamped to this value. */
     static final long MIN_DISTANCE = 30_000;
 
@@ -67,6 +69,7 @@ public record GroupState(
         ends = Collections.unmodifiableSortedMap(ends);
         lastRead = Collections.unmodifiableSortedMap(lastRead);
         ranges = Collections.unmodifiableSortedMap(ranges);
+        progress = Collections.unmodifiableSortedMap(progress);
     }
 
     /** Returns a group's initial state. */
@@ -88,6 +91,10 @@ public record GroupState(
     /** Returns a reader's segments and their last recorded offsets, or an empty map if the reader is offline. */
     public SortedMap<String, Long> segmentsOf(String reader) {
         return assigned.getOrDefault(reader, Collections.emptySortedMap());
+    }
+
+    SegmentProgress progressIn(String segment) {
+        return progress.getOrDefault(segment, SegmentProgress.NONE);
     }
 
     /** Returns the number of assigned and unassigned segments. */
@@ -146,6 +153,28 @@ public record GroupState(
         return builder.build();
     }
 
+    /** Returns a copy in which a {@code scope/stream} is unassigned, and resumes where it would in the other state. */
+    GroupState withPositionOf(GroupState other, String stream) {
+        Map<String, Long> offsets = new TreeMap<>(other.unassigned);
+        other.assigned.values().forEach(offsets::putAll);
+        Builder builder = new Builder(this);
+        replaceStream(stream, builder.unassigned, offsets);
+        replaceStream(stream, builder.lastRead, offsets);
+        replaceStream(stream, builder.future, other.future);
+        replaceStream(stream, builder.progress, other.progress);
+        return builder.build();
+    }
+
+    private static <V> void replaceStream(String stream, Map<String, V> target, Map<String, V> source) {
+        String prefix = stream + '/';
+        target.keySet().removeIf(segment -> segment.startsWith(prefix));
+        source.forEach((segment, value) -> {
+            if (segment.startsWith(prefix)) {
+                target.put(segment, value);
+            }
+        });
+    }
+
     /**
      * Returns a copy with a new last checkpoint.
      *
@@ -177,6 +206,7 @@ public record GroupState(
             offsets.replaceAll((segment, offset) -> other.segmentsOf(reader).getOrDefault(segment, offset));
             for (String segment : segments.keySet()) {
                 builder.lastRead.computeIfPresent(segment, (name, offset) -> other.lastRead.getOrDefault(name, offset));
+                builder.putProgress(segment, other.progressIn(segment));
             }
             return offsets;
         });
@@ -261,6 +291,7 @@ public record GroupState(
         private final SortedMap<String, Long> ends = new TreeMap<>();
         private final SortedMap<String, Long> lastRead = new TreeMap<>();
         private final SortedMap<String, KeyRange> ranges = new TreeMap<>();
+        private final SortedMap<String, SegmentProgress> progress = new TreeMap<>();
         private CheckpointState checkpoints = CheckpointState.NONE;
         private boolean updating;
 
@@ -277,13 +308,24 @@ public record GroupState(
             ends.putAll(from.ends);
             lastRead.putAll(from.lastRead);
             ranges.putAll(from.ranges);
+            progress.putAll(from.progress);
             checkpoints = from.checkpoints;
             updating = from.updating;
         }
 
         GroupState build() {
             return new GroupState(
-                    config, distances, assigned, unassigned, future, ends, lastRead, ranges, checkpoints, updating);
+                    config,
+                    distances,
+                    assigned,
+                    unassigned,
+                    future,
+                    ends,
+                    lastRead,
+                    ranges,
+                    checkpoints,
+                    updating,
+                    progress);
         }
 
         private static <R extends GroupRecord> Map.Entry<Class<?>, BiConsumer<Builder, GroupRecord>> on(
@@ -345,6 +387,8 @@ public record GroupState(
             SortedMap<String, Long> segments = new TreeMap<>(before);
             segments.put(acquire.segment(), offset);
             assigned.put(acquire.reader(), segments);
+            // A reader that ignores the progress repeats a key's older events, so its newer ones must be repeated too.
+            progress.remove(acquire.segment());
         }
 
         private void updateDistance(UpdateDistance update) {
@@ -364,6 +408,7 @@ public record GroupState(
             String segment = complete.segment();
             unassign(complete, complete.reader(), segment);
             lastRead.remove(segment);
+            progress.remove(segment);
             putRange(segment, complete.range());
             complete.successors().forEach((name, successor) -> {
                 putRange(name, successor.range());
@@ -399,6 +444,19 @@ public record GroupState(
                 SortedMap<String, Long> segments = new TreeMap<>(before);
                 segments.replaceAll((segment, offset) -> pass.offsets().getOrDefault(segment, offset));
                 assigned.put(pass.reader(), segments);
+                pass.progress().forEach((segment, value) -> {
+                    if (segments.containsKey(segment)) {
+                        putProgress(segment, value);
+                    }
+                });
+            }
+        }
+
+        private void putProgress(String segment, SegmentProgress value) {
+            if (value.isEmpty()) {
+                progress.remove(segment);
+            } else {
+                progress.put(segment, value);
             }
         }
 

@@ -2,6 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.ConsumerOptions;
+import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderOptions;
@@ -22,6 +23,7 @@ import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -53,6 +55,8 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     private final ClientLoop loop;
     private final String group;
     private final MemberId id;
+    private final ConsumerState consumer;
+    private final Consumer<GroupState> joinCheck;
     private final ServerGroupEnvironment environment;
     private final LaneScheduler<E> lanes;
     private final EventDispatcher<I> dispatcher;
@@ -83,6 +87,8 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
             Serializer<E> serializer,
             ReaderOptions readerOptions,
             ConsumerOptions options,
+            ConsumerState consumer,
+            Consumer<GroupState> joinCheck,
             DispatcherFactory<E, I> dispatchers,
             Subscriber<? super I> subscriber) {
         super(resources.loop(), subscriber);
@@ -90,6 +96,8 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
         this.loop = resources.loop();
         this.group = group.toString();
         this.id = id;
+        this.consumer = consumer;
+        this.joinCheck = joinCheck;
         this.environment = new ServerGroupEnvironment(resources, group, id);
         PositionLog log = new PositionLog();
         this.lanes = new LaneScheduler<>(resources, serializer, readerOptions, log, this, this::onDataDeleted);
@@ -136,12 +144,30 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
 
     /** Ends this subscription in favor of a newer one. Thread-safe. */
     private Future<Void> replace() {
-        loop.execute(() -> fail(member.fencedError()));
+        loop.execute(() -> dispatcher.finishCalls().onComplete(finished -> fail(member.fencedError())));
         return left.future();
+    }
+
+    /** Waits for the handler calls in progress, and then ends this subscription. */
+    Future<Void> drain() {
+        return dispatcher.finishCalls().onComplete(finished -> complete(), this::fail);
+    }
+
+    /** Returns a future that completes once the session has tried to leave the group. */
+    Future<Void> left() {
+        return left.future();
+    }
+
+    void extendTimeout(EventPointer event) {
+        dispatcher.extendTimeout(event);
     }
 
     @Override
     protected void start() {
+        if (consumer.isClosing) {
+            complete();
+            return;
+        }
         shutdownHook = loop.addShutdownHook(() -> {
             fail(ClientLoop.closedError());
             return left.future();
@@ -150,7 +176,9 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
         prerequisiteMet.onComplete(met -> loop.execute(() -> {
             if (!isDone()) {
                 isJoinSent = true;
-                member.join(mayReplace).compose(this::onJoined).onComplete(joined -> member.start(), member::fail);
+                member.join(joinCheck, mayReplace)
+                        .compose(this::onJoined)
+                        .onComplete(joined -> member.start(), member::fail);
             }
         }));
     }
@@ -243,6 +271,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
             return;
         }
         Future<Void> ownLeave = isJoinSent ? member.leave(this::resumeOffsets) : Future.succeededFuture();
+        consumer.setAssignment(Set.of());
         ownLeave.onComplete(ended -> {
             environment.close();
             // A subscription cancelled while waiting never joined, but the previous one may still be a member.
@@ -272,6 +301,13 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     @Override
     public void onItemAvailable() {
         wake();
+    }
+
+    @Override
+    public void onAssignment(Set<String> segments) {
+        if (!isDone()) {
+            consumer.setAssignment(segments);
+        }
     }
 
     @Override

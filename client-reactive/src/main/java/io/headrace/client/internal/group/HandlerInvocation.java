@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.EventHandler;
+import io.headrace.client.BatchHandler;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class HandlerInvocation<T> extends Completable implements CompletableObserver, Disposable {
 
     private final PendingDelivery<T> delivery;
-    private final EventHandler<T> handler;
+    private final BatchHandler<T> handler;
     private final Runnable acknowledge;
     private final Duration timeout;
     private final AtomicBoolean hasEnded = new AtomicBoolean();
@@ -27,7 +27,7 @@ final class HandlerInvocation<T> extends Completable implements CompletableObser
     private volatile @Nullable Disposable upstream;
 
     /** @param timeout the limit that the dispatcher enforces, for the error message */
-    HandlerInvocation(PendingDelivery<T> delivery, EventHandler<T> handler, Runnable acknowledge, Duration timeout) {
+    HandlerInvocation(PendingDelivery<T> delivery, BatchHandler<T> handler, Runnable acknowledge, Duration timeout) {
         this.delivery = delivery;
         this.handler = handler;
         this.acknowledge = acknowledge;
@@ -41,9 +41,12 @@ final class HandlerInvocation<T> extends Completable implements CompletableObser
         if (isDisposed()) {
             return;
         }
-        delivery.onTimeout(this::onTimeout);
+        if (!delivery.tryStart(this::onTimeout)) {
+            observer.onComplete();
+            return;
+        }
         try {
-            Objects.requireNonNull(handler.handle(delivery.event()), "the handler returned null")
+            Objects.requireNonNull(handler.handle(delivery.events), "the handler returned null")
                     .subscribe(this);
         } catch (OutOfMemoryError e) {
             throw e; // not the event's fault, so it must not be skipped

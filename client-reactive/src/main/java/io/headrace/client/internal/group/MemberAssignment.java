@@ -5,9 +5,11 @@ import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
+import io.headrace.client.internal.group.GroupRecord.PassCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.ReleaseSegment;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -94,7 +96,11 @@ final class MemberAssignment {
     private void open(GroupState state, String name, long offset) {
         OwnedSegment segment = new OwnedSegment();
         owned.put(name, segment);
-        dispatcher.open(name, state.position(name, offset), state.ends().getOrDefault(name, Long.MAX_VALUE), () -> {
+        // An operator who moves the segment back expects all later events to be repeated.
+        SegmentProgress progress =
+                offset < state.progressIn(name).offset() ? SegmentProgress.NONE : state.progressIn(name);
+        long end = state.ends().getOrDefault(name, Long.MAX_VALUE);
+        dispatcher.open(name, state.position(name, offset), end, progress, () -> {
             if (!segment.isReleasing) {
                 segment.isFinished = true;
                 dispatcher.drain(name, false);
@@ -104,11 +110,15 @@ final class MemberAssignment {
     }
 
     /**
-     * Starts draining the segments that other members should take.
+     * Starts draining the segments that other members should take, or all segments during a reset.
      *
      * @param isAtCheckpoint whether the member is about to pass a checkpoint
      */
     void shedSurplus(GroupState state, boolean isAtCheckpoint, long nanos) {
+        if (state.updating()) {
+            owned.keySet().stream().filter(this::mayRelease).forEach(this::release);
+            return;
+        }
         if (!SegmentBalancer.hasOnlySessions(state)) {
             if (isAtCheckpoint && nanos - releaseAtNanos >= 0 && releasingCount() == 0) {
                 SegmentBalancer.toRelease(state, id).filter(this::mayRelease).ifPresent(segment -> {
@@ -178,14 +188,49 @@ final class MemberAssignment {
                         update.state().position(name, 0).range(),
                         Objects.requireNonNull(entry.getValue().successors)));
             } else if (entry.getValue().isReleasing && dispatcher.isDrained(name)) {
+                addProgress(update, changedProgress(update.state(), List.of(name)));
                 update.add(new ReleaseSegment(id, name, processedOffset(update.state(), name)));
                 hasReleased = true;
             }
         }
         // Reacquiring a segment in the same update would leave it open but stopped.
-        if (!hasReleased) {
-            acquirable(update.state(), nanos).forEach(segment -> update.add(new AcquireSegment(id, segment)));
+        if (!hasReleased && !update.state().updating() && !dispatcher.isFinishing()) {
+            acquirable(update.state(), nanos).forEach(segment -> acquire(update, segment));
         }
+    }
+
+    /** An acquisition clears the segment's progress, so a member that honors the progress stores it again. */
+    private void acquire(GroupUpdate update, String segment) {
+        SegmentProgress progress = update.state().progressIn(segment);
+        update.add(new AcquireSegment(id, segment));
+        if (!progress.isEmpty() && !dispatcher.needsCheckpoints()) {
+            addProgress(update, Map.of(segment, progress));
+        }
+    }
+
+    void addProgress(GroupUpdate update, Map<String, SegmentProgress> progress) {
+        if (!progress.isEmpty()) {
+            update.add(PassCheckpoint.commit(id, Map.of(), progress));
+        }
+    }
+
+    /** Returns the progress in the assigned segments that the given state does not contain yet. */
+    Map<String, SegmentProgress> changedProgress(GroupState state) {
+        return changedProgress(state, state.segmentsOf(id).keySet());
+    }
+
+    private Map<String, SegmentProgress> changedProgress(GroupState state, Collection<String> segments) {
+        Map<String, SegmentProgress> changed = new TreeMap<>();
+        for (String segment : segments) {
+            if (owned.containsKey(segment)) {
+                SegmentProgress progress =
+                        dispatcher.progress(segment, SegmentProgress.maxEntries(state.segmentCount()));
+                if (!progress.equals(state.progressIn(segment))) {
+                    changed.put(segment, progress);
+                }
+            }
+        }
+        return changed;
     }
 
     private List<String> acquirable(GroupState state, long nanos) {

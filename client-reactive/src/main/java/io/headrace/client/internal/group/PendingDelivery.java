@@ -5,48 +5,111 @@ import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
+import io.headrace.client.internal.loop.ClientLoop;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt to deliver an event. Forwards the subscriber's response to the event loop. Thread-safe. */
+/**
+ * One attempt to deliver an event or a batch. Forwards the subscriber's response to the event loop. Thread-safe.
+ *
+ * <p>A delivery may wait in the queue of another thread. A handler call and a recall therefore compete for it, and only one
+ * of them succeeds.
+ */
 final class PendingDelivery<T> implements Delivery<T> {
 
-    /** Avoids allocating an atomic object for every event. */
-    @SuppressWarnings("rawtypes")
-    private static final AtomicIntegerFieldUpdater<PendingDelivery> RESPONSES =
-            AtomicIntegerFieldUpdater.newUpdater(PendingDelivery.class, "responses");
+    private static final int OFFERED = 0;
+    private static final int STARTED = 1;
+    private static final int ANSWERED = 2;
 
-    final Entry entry;
+    /** Takes the place of the recall action once the delivery has been recalled. */
+    @SuppressWarnings("UnnecessaryLambda") // compared by identity
+    private static final Runnable RECALLED = () -> {};
+
+    // The updaters avoid allocating atomic objects for every event.
+    @SuppressWarnings("rawtypes")
+    private static final AtomicIntegerFieldUpdater<PendingDelivery> STATE =
+            AtomicIntegerFieldUpdater.newUpdater(PendingDelivery.class, "state");
+
+    @SuppressWarnings("rawtypes")
+    private static final AtomicReferenceFieldUpdater<PendingDelivery, Runnable> ON_RECALL =
+            AtomicReferenceFieldUpdater.newUpdater(PendingDelivery.class, Runnable.class, "onRecall");
+
+    final List<Entry> entries;
+    final List<Event<T>> events;
     final long deliveredAtNanos;
 
     private final DeliveryDispatcher<T> dispatcher;
-    private final Event<T> event;
     private final int attempt;
 
-    @SuppressWarnings("UnusedVariable") // accessed through RESPONSES
-    private volatile int responses;
+    private volatile int state;
+    private volatile @Nullable Runnable onRecall;
 
-    private volatile @Nullable Runnable onTimeout;
+    /** The time from the delivery to the start of the call, or to the last extension. */
+    private volatile long extensionNanos;
 
-    PendingDelivery(DeliveryDispatcher<T> dispatcher, Entry entry, Event<T> event, long deliveredAtNanos) {
+    /** Published by the change to {@link #STARTED}. */
+    private @Nullable Runnable onTimeout;
+
+    PendingDelivery(DeliveryDispatcher<T> dispatcher, List<Entry> entries, List<Event<T>> events, long nanos) {
         this.dispatcher = dispatcher;
-        this.entry = entry;
-        this.event = event;
-        this.attempt = entry.attempts;
-        this.deliveredAtNanos = deliveredAtNanos;
+        this.entries = entries;
+        this.events = events;
+        this.attempt = entries.get(0).failures + 1;
+        this.deliveredAtNanos = nanos;
     }
 
     @Override
     public Event<T> event() {
-        return event;
+        return events.get(0);
     }
 
     @Override
     public int attempt() {
         return attempt;
+    }
+
+    /**
+     * Claims this delivery for a handler call. Returns it to the dispatcher instead if no call may start now.
+     *
+     * @param timeoutAction cancels the call
+     */
+    boolean tryStart(Runnable timeoutAction) {
+        long nanos = dispatcher.nanoTime();
+        if (!dispatcher.mayStartCall(nanos)) {
+            withdraw();
+            return false;
+        }
+        extensionNanos = nanos - deliveredAtNanos;
+        onTimeout = timeoutAction;
+        return STATE.compareAndSet(this, OFFERED, STARTED);
+    }
+
+    /** Takes the delivery back from a handler, unless its call has started. */
+    void withdraw() {
+        if (STATE.compareAndSet(this, OFFERED, ANSWERED)) {
+            dispatcher.respond(this, () -> dispatcher.onWithdrawn(entries));
+        }
+    }
+
+    /** Asks a subscriber to release the delivery. */
+    void recall() {
+        Runnable action = ON_RECALL.getAndSet(this, RECALLED);
+        if (action != null && state != ANSWERED) {
+            ClientLoop.invokeSafely(Runnable::run, action);
+        }
+    }
+
+    @Override
+    public void onRecall(Runnable action) {
+        Runnable previous = onRecall;
+        if ((previous == RECALLED || !ON_RECALL.compareAndSet(this, previous, action)) && state != ANSWERED) {
+            action.run();
+        }
     }
 
     @Override
@@ -56,37 +119,50 @@ final class PendingDelivery<T> implements Delivery<T> {
 
     /** Acknowledges the event, with the records to commit together with it and their size. */
     boolean ack(List<StreamRecord<ByteBuffer>> output, long outputBytes) {
-        markAnswered();
-        return dispatcher.respond(this, () -> dispatcher.onProcessed(entry, output, outputBytes));
+        boolean isAccepted = answer(() -> dispatcher.onAcknowledged(entries, output, outputBytes));
+        if (!isAccepted) {
+            dispatcher.logStaleAcknowledgement(event().pointer());
+        }
+        return isAccepted;
     }
 
     @Override
     public boolean nack(Throwable cause) {
         Objects.requireNonNull(cause, "cause");
-        markAnswered();
-        return dispatcher.respond(this, () -> dispatcher.onFailed(entry, cause));
+        return answer(() -> dispatcher.onFailed(entries, cause));
     }
 
-    private void markAnswered() {
-        if (!RESPONSES.compareAndSet(this, 0, 1)) {
-            throw new IllegalStateException("attempt " + attempt + " of event " + event.pointer()
-                    + " has already been acknowledged; call ack or nack only once for each delivery");
+    @Override
+    public boolean release() {
+        return answer(() -> dispatcher.onReleased(entries));
+    }
+
+    private boolean answer(Runnable response) {
+        if (STATE.getAndSet(this, ANSWERED) == ANSWERED) {
+            throw new IllegalStateException("attempt " + attempt + " of event " + event().pointer()
+                    + " has already been acknowledged; call ack, nack or release only once for each delivery");
         }
+        return dispatcher.respond(this, response);
     }
 
-    /** Registers the action that cancels the handler if this attempt times out. */
-    void onTimeout(Runnable action) {
-        onTimeout = action;
+    @Override
+    public void extendTimeout() {
+        extensionNanos = dispatcher.nanoTime() - deliveredAtNanos;
     }
 
-    /** Returns the registered action, or null if the subscriber cannot be interrupted. */
-    @Nullable
-    Runnable timeoutAction() {
-        return onTimeout;
+    boolean isOverdue(long nanos, Duration timeout) {
+        return state != ANSWERED && nanos - deliveredAtNanos - extensionNanos > timeout.toNanos();
+    }
+
+    /** Cancels the handler call, if it has started. */
+    void timeOut() {
+        if (state == STARTED) {
+            Objects.requireNonNull(onTimeout).run();
+        }
     }
 
     @Override
     public String toString() {
-        return "attempt " + attempt + " of " + event;
+        return "attempt " + attempt + " of " + event();
     }
 }

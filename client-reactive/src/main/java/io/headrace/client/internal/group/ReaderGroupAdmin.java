@@ -17,10 +17,8 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
-import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.revision.SharedState;
-import io.headrace.codecs.flow.Backoff;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleEmitter;
 import io.vertx.core.Future;
@@ -37,11 +35,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Administers a reader group without joining it. Confined to the event loop. */
 public final class ReaderGroupAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(ReaderGroupAdmin.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-    private static final int MAX_RESET_ATTEMPTS = 10;
 
     private final LoopResources resources;
     private final String scope;
@@ -73,7 +74,15 @@ public final class ReaderGroupAdmin {
             if (!differences.isEmpty()) {
                 return Future.failedFuture(new ConflictException("reader group " + scope + '/' + group
                         + " already exists with different settings: " + String.join("; ", differences)
-                        + "; use the existing settings, or reset the group with the new ones"));
+                        + "; use the existing settings, or change them with ReaderGroup.reconfigure"));
+            }
+            if (stored.settings().retention() != settings.retention()) {
+                LOG.warn(
+                        "Reader group {}/{} has the retention mode {} instead of {}; change it with ReaderGroup.reconfigure",
+                        scope,
+                        group,
+                        stored.settings().retention(),
+                        settings.retention());
             }
             if (stored.generation() > 0) {
                 return Future.succeededFuture(false);
@@ -96,8 +105,8 @@ public final class ReaderGroupAdmin {
         fields.put("checkpointInterval", ReaderGroupConfiguration::checkpointInterval);
         fields.put("refreshInterval", ReaderGroupConfiguration::refreshInterval);
         fields.put("maxCheckpoints", ReaderGroupConfiguration::maxCheckpoints);
-        // Groups that an operator creates retain unread data by checkpoint, which requires nothing of the application.
-        if (requested.retention() != Retention.NONE || stored.retention() != Retention.BY_CHECKPOINT) {
+        // The other modes require nothing of the application, and are the defaults of different clients and versions.
+        if (requested.retention() == Retention.BY_USER || stored.retention() == Retention.BY_USER) {
             fields.put("retention", ReaderGroupConfiguration::retention);
         }
         List<String> differences = new ArrayList<>();
@@ -244,52 +253,15 @@ public final class ReaderGroupAdmin {
                 : Future.succeededFuture(result);
     }
 
-    /** Resets the group to a configuration derived from its current state. All readers go offline. */
+    /** See {@link GroupResetter#reset}. */
+    public Future<Void> reset(
+            Function<? super GroupState, ReaderGroupConfiguration> settings, Predicate<StreamName> keepsPosition) {
+        return new GroupResetter(resources, new StreamName(scope, group), shared).reset(settings, keepsPosition);
+    }
+
+    /** Resets all streams to a configuration derived from the group's current state. */
     public Future<Void> reset(Function<? super GroupState, ReaderGroupConfiguration> settings) {
-        return reset(settings, ClientLoop.newBackoff(), 1);
-    }
-
-    private Future<Void> reset(
-            Function<? super GroupState, ReaderGroupConfiguration> settings, Backoff backoff, int attempt) {
-        return shared.fetch().compose(state -> {
-            GroupConfig target = new GroupConfig(
-                    settings.apply(state), state.config().id(), state.config().generation());
-            return InitialSegments.of(resources, target)
-                    .compose(
-                            initial -> shared.update(current -> current.config().equals(state.config())
-                                            ? List.of(new SetUpdating(true))
-                                            : List.<GroupRecord>of())
-                                    .compose(marked -> calls.update(scope, group, target))
-                                    .compose(generation -> applyReset(
-                                            initial, new GroupConfig(target.settings(), target.id(), generation))))
-                    .recover(cause -> cause instanceof ConflictException && attempt < MAX_RESET_ATTEMPTS
-                            ? delay(backoff)
-                                    .compose(elapsed -> completeReset())
-                                    .compose(adopted -> reset(settings, backoff, attempt + 1))
-                            : Future.failedFuture(cause));
-        });
-    }
-
-    private Future<Void> delay(Backoff backoff) {
-        Promise<Void> elapsed = Promise.promise();
-        var unused = resources.loop().schedule(backoff.nextWithJitter(), elapsed::complete);
-        return elapsed.future();
-    }
-
-    private Future<Void> applyReset(InitialSegments initial, GroupConfig config) {
-        return shared.update(state -> state.config().generation() < config.generation()
-                        ? initial.resetRecords(config)
-                        : List.<GroupRecord>of())
-                .mapEmpty();
-    }
-
-    /**
-     * Applies the controller's configuration to the state. This completes a reset started by another client, which may
-     * have failed.
-     */
-    Future<Void> completeReset() {
-        return calls.get(scope, group).compose(stored -> InitialSegments.of(resources, stored)
-                .compose(initial -> applyReset(initial, stored)));
+        return reset(settings, stream -> false);
     }
 
     /**

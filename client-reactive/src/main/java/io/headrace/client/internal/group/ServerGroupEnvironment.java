@@ -34,7 +34,6 @@ final class ServerGroupEnvironment implements GroupEnvironment {
     private final RevisionLog commits;
 
     private final GroupSuccessorResolver successors;
-    private final ReaderGroupAdmin admin;
 
     ServerGroupEnvironment(LoopResources resources, StreamName group, MemberId id) {
         this.resources = resources;
@@ -43,7 +42,6 @@ final class ServerGroupEnvironment implements GroupEnvironment {
         this.commits = new RevisionLog(
                 resources, GroupModel.stateStream(group.scope(), group.name()), MemberId.commitWriter(id.session()));
         this.successors = new GroupSuccessorResolver(resources);
-        this.admin = new ReaderGroupAdmin(resources, group.scope(), group.name());
     }
 
     @Override
@@ -124,7 +122,7 @@ final class ServerGroupEnvironment implements GroupEnvironment {
 
     @Override
     public Future<Void> completeReset() {
-        return admin.completeReset();
+        return new GroupResetter(resources, group, shared).resolveInterrupted();
     }
 
     /** Fails pending writes. */

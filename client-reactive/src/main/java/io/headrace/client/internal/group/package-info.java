@@ -3,8 +3,8 @@
  * The reader group implementation. Everything here runs on one event loop per member.
  *
  * <p><b>State.</b> All members share a {@link io.headrace.client.internal.group.GroupState}, which is modified only by
- * conditionally appended {@link io.headrace.client.internal.group.GroupRecord}s. Both match the Pravega client and
- * cannot be extended, so sessions and commits are expressed in the records that it already understands.
+ * conditionally appended {@link io.headrace.client.internal.group.GroupRecord}s. The Pravega client rejects
+ * unknown record types, so sessions and commits are expressed in the records that it already understands.
  *
  * <p><b>Sessions.</b> A member joins under a {@link io.headrace.client.internal.group.MemberId} that is never reused and
  * contains its session timeout. Its heartbeat is an {@code UpdateDistance} record with a new value. Each member
@@ -14,13 +14,18 @@
  * observer can remove it.
  *
  * <p><b>Commits.</b> A {@code PassCheckpoint} record for a checkpoint that does not exist only updates the member's
- * offsets. Members use it to store their position, at which the next owner of a segment resumes.
+ * offsets. Members use it to store their position, at which the next owner of a segment resumes. An additional
+ * revision, which other clients skip, holds the {@link io.headrace.client.internal.group.SegmentProgress} beyond that
+ * position. Every acquisition clears it, and only a member that honors it stores it again.
  *
  * <p><b>Members.</b> A {@link io.headrace.client.internal.group.GroupMember} polls the state and writes all due changes
  * in one append. Its {@link io.headrace.client.internal.group.EventDispatcher} delivers the events and decides when they
  * count as processed: on acknowledgement ({@code DeliveryDispatcher}, with the pure {@code DeliveryWindow}) or at a
  * checkpoint ({@code CheckpointDispatcher}). A segment is released or completed only when none of its events is being
  * processed, which preserves key order through rebalancing and scaling.
+ *
+ * <p><b>Stops and resets.</b> Handlers may run on another thread, so {@code PendingDelivery} checks the consumer's state
+ * and the lease when a call starts. {@code RunningConsumer} drains the calls, and {@code GroupResetter} describes resets.
  *
  * <p><b>Exactly-once output.</b> {@link io.headrace.client.internal.group.OutputCommitter} describes the two-phase
  * commit of a member's position and its output.

@@ -3,6 +3,7 @@ package io.headrace.client.internal.loop;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.internal.vertx.ApplicationContexts;
 import io.headrace.client.internal.vertx.EventLoopContexts;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.wire.MirroredNotice;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,6 +45,8 @@ public final class ClientLoop {
 
     /** Asynchronous tasks to complete before the loop closes. */
     private final Set<Supplier<Future<Void>>> shutdownHooks = new LinkedHashSet<>();
+
+    private final Set<Supplier<Future<Void>>> drainHooks = ConcurrentHashMap.newKeySet();
 
     /** Non-null once the loop has started closing. */
     private @Nullable Future<Void> closeFuture;
@@ -105,7 +109,28 @@ public final class ClientLoop {
         return () -> shutdownHooks.remove(hook);
     }
 
-    /** Runs the registered hooks. Once the result succeeds, the loop's thread can be stopped. */
+    /**
+     * Registers a task that finishes the application's work while all of the client is still usable. On a shared Vert.x
+     * instance, undeploying the caller's verticle also runs it. Thread-safe.
+     *
+     * @param task must be thread-safe and idempotent, and limit its own duration
+     * @return a handle that cancels the registration
+     */
+    public Cancellable addDrainHook(Supplier<Future<Void>> task) {
+        drainHooks.add(task);
+        Runnable unregister = isShared ? ApplicationContexts.closeWithCaller(context.owner(), task) : () -> {};
+        return () -> {
+            drainHooks.remove(task);
+            unregister.run();
+        };
+    }
+
+    /** Runs the drain hooks. Thread-safe. */
+    Future<?> drain() {
+        return Future.join(drainHooks.stream().map(Supplier::get).toList());
+    }
+
+    /** Runs the remaining hooks. Once the result succeeds, the loop's thread can be stopped. */
     Future<Void> close() {
         Promise<Void> done = Promise.promise();
         execute(() -> startClose().onComplete(ignored -> done.tryComplete()));

@@ -99,12 +99,14 @@ public final class ClientLoopGroup {
     }
 
     /**
-     * Fails pending operations, closes all connections and stops the threads, unless they are the application's. The
-     * result does not depend on the caller's context, so a worker may block on it.
+     * Drains consumers, fails pending operations, closes all connections and stops the threads, unless they are the
+     * application's. The result does not depend on the caller's context, so a worker may block on it.
      */
     public Future<Void> close() {
         if (isClosing.compareAndSet(false, true)) {
-            callDetached(() -> Future.join(all.stream().map(ClientLoop::close).toList())
+            callDetached(() -> Future.join(all.stream().map(ClientLoop::drain).toList())
+                            .transform(ignored -> Future.join(
+                                    all.stream().map(ClientLoop::close).toList()))
                             .transform(ignored -> closeClients())
                             .transform(ignored -> isShared ? Future.<Void>succeededFuture() : vertx.close()))
                     .onComplete(closed);

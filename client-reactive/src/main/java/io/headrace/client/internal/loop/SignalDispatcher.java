@@ -4,6 +4,7 @@ package io.headrace.client.internal.loop;
 import io.headrace.client.ClosedException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +18,8 @@ import org.reactivestreams.Subscriber;
  * empty}, so even with unbounded demand it holds no more than the data that was already fetched.
  */
 final class SignalDispatcher<T> {
-    /** Limits the length of a task, so that the context's other handlers also run. */
-    private static final int MAX_PER_TASK = 64;
+    /** Limits the length of a task, so that the context's other handlers also run, such as an undeployment. */
+    private static final long MAX_TASK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final SubscriberContext context;
     private final Subscriber<? super T> subscriber;
@@ -90,7 +91,8 @@ final class SignalDispatcher<T> {
     }
 
     private void drain() {
-        for (int count = 0; count < MAX_PER_TASK; count++) {
+        long startNanos = System.nanoTime();
+        do {
             if (isCancelled) {
                 queue.clear();
                 return;
@@ -108,7 +110,7 @@ final class SignalDispatcher<T> {
                 }
                 return;
             }
-        }
+        } while (System.nanoTime() - startNanos < MAX_TASK_NANOS);
         scheduleDrain();
     }
 

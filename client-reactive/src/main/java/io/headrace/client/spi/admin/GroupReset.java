@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * A plan to reset a reader group to another position, which can be previewed before it is executed. Deleted streams are
@@ -46,8 +47,10 @@ public final class GroupReset {
      * @param unreadBytes the unread bytes before the reset
      * @param cut the new start position, or empty if the stream was deleted
      * @param unreadBytesAfter the unread bytes after the reset
+     * @param isMoved false if the stream keeps the position that it has when the reset is executed
      */
-    public record Change(String stream, long unreadBytes, Optional<StreamCut> cut, long unreadBytesAfter) {}
+    public record Change(
+            String stream, long unreadBytes, Optional<StreamCut> cut, long unreadBytesAfter, boolean isMoved) {}
 
     private final ReaderGroup group;
     private final ReaderGroupConfiguration settings;
@@ -69,13 +72,14 @@ public final class GroupReset {
         Single<Change> change(String stream, boolean isSelected, Target target) {
             StreamLag lag = lags.getOrDefault(stream, new StreamLag(List.of(), Deleted.STREAM, Optional.empty()));
             if (lag.deleted() == Deleted.STREAM) {
-                return Single.just(new Change(stream, lag.bytes(), Optional.empty(), 0));
+                return Single.just(new Change(stream, lag.bytes(), Optional.empty(), 0, true));
             }
             Optional<ReadFrom> position = isSelected ? target.position(StreamName.of(stream)) : Optional.empty();
+            boolean isMoved = position.isPresent() || lag.deleted() == Deleted.FORMER_STREAM;
             return position.map(from -> cut(stream, from))
                     .orElseGet(() -> currentCut(stream, lag))
                     .flatMap(cut -> unread(cut, settings.streams().getOrDefault(stream, Bounds.NONE))
-                            .map(after -> new Change(stream, lag.bytes(), Optional.of(cut), after)));
+                            .map(after -> new Change(stream, lag.bytes(), Optional.of(cut), after, isMoved)));
         }
 
         /** Returns the start position for a stream that the reset does not move. */
@@ -155,7 +159,7 @@ public final class GroupReset {
     }
 
     /**
-     * Executes the reset. All readers are stopped and must rejoin. Fails with {@link ConflictException} if all streams
+     * Executes the reset. See {@link ReaderGroup#reset}. Fails with {@link ConflictException} if all streams
      * were deleted.
      */
     public Completable execute() {
@@ -173,6 +177,10 @@ public final class GroupReset {
                 next = next.without(StreamName.of(change.stream()));
             }
         }
-        return group.reset(next.from(cuts));
+        Set<StreamName> unmoved = changes.stream()
+                .filter(change -> !change.isMoved())
+                .map(change -> StreamName.of(change.stream()))
+                .collect(Collectors.toSet());
+        return group.reset(next.from(cuts), unmoved);
     }
 }

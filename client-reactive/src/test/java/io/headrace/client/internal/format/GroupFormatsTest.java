@@ -32,6 +32,7 @@ import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.client.internal.group.GroupState;
+import io.headrace.client.internal.group.SegmentProgress;
 import io.headrace.codecs.wire.WireFormatException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -40,7 +41,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -84,6 +87,37 @@ final class GroupFormatsTest {
                         + "0010 73632f73742f312e2365706f63682e31 bff0000000000000 bff0000000000000");
     }
 
+    private static PassCheckpoint commitWithProgress() {
+        var progress =
+                new SegmentProgress(5, new TreeMap<>(Map.of(15L, 25L, 30L, 130L)), new TreeMap<>(Map.of(25L, 3)));
+        return new PassCheckpoint("c", "r1", Map.of(), Map.of(SEGMENT, progress));
+    }
+
+    @Test
+    void writesProgressAsAdditionalRevision() {
+        assertRecord(
+                commitWithProgress(),
+                "00 08 00 02 00 00000008 0001 63 0002 7231 00 01 0000001d 01" + S + "05 02 0a 0a 05 4064 01 14 03");
+    }
+
+    @Test
+    void rejectsOrRoundTripsMutatedProgress() {
+        Random random = new Random(1);
+        for (int i = 0; i < 10_000; i++) {
+            byte[] mutated = GroupRecordFormat.toBytes(commitWithProgress());
+            for (int count = random.nextInt(4); count >= 0; count--) {
+                mutated[mutated.length - 1 - random.nextInt(29)] = (byte) random.nextInt();
+            }
+            GroupRecord parsed;
+            try {
+                parsed = GroupRecordFormat.fromBytes(Unpooled.wrappedBuffer(mutated));
+            } catch (WireFormatException e) {
+                continue;
+            }
+            assertThat(roundTrip(parsed)).isEqualTo(parsed);
+        }
+    }
+
     @Test
     void rejectsMalformedRecords() {
         for (String invalid : List.of("", "00", "00 0e 00 01 00 00000000", "00 02 00 01 00 00000009 0002 7231")) {
@@ -94,7 +128,10 @@ final class GroupFormatsTest {
 
     @Test
     void roundTripsConfiguration() {
-        GroupConfig config = new GroupConfig(ReaderGroupConfiguration.of(STREAM), new UUID(1, 2), 0);
+        GroupConfig config = new GroupConfig(
+                ReaderGroupConfiguration.of(STREAM).withRetention(ReaderGroupConfiguration.Retention.NONE),
+                new UUID(1, 2),
+                0);
         assertWritten(
                 out -> GroupConfigFormat.write(out, config),
                 "000003 00 00000022 0000000000007530 0000000000000bb8 01 0005 73632f7374 00 01 0005 73632f7374 00"

@@ -206,12 +206,12 @@ final class GroupMemberTest {
         group.handler = event -> new Call(Call.NEVER, false);
         write(1);
         group.start("a");
-        group.clock.runUntil(group.members::isEmpty, Duration.ofMinutes(26));
+        group.clock.runUntil(group.members::isEmpty, Duration.ofMinutes(110));
 
-        assertThat(group.clock.millis()).isGreaterThan(Duration.ofMinutes(25).toMillis());
+        assertThat(group.clock.millis()).isGreaterThan(Duration.ofMinutes(100).toMillis());
         assertThat(group.failures.get(0))
                 .isInstanceOf(ProcessingException.class)
-                .hasMessageContainingAll("sc/st/0.#epoch.0:0-12", "5 attempts")
+                .hasMessageContainingAll("sc/st/0.#epoch.0:0-12", "20 attempts")
                 .hasCauseInstanceOf(TimeoutException.class);
     }
 

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs real members and dispatchers against a {@link SimulatedServer}, and checks continuously that events start in key
@@ -38,6 +41,7 @@ final class GroupSimulation {
     /** The API that the members use. */
     enum Mode {
         HANDLE,
+        BATCHES,
         TRANSFORM,
         CHECKPOINTS
     }
@@ -69,6 +73,13 @@ final class GroupSimulation {
     /** How long the subscriber takes to pass a checkpoint. */
     long passMillis = 1;
 
+    /** The last event applied for each key, as in a table that the handlers update. */
+    final Map<Integer, Integer> table = new HashMap<>();
+
+    /** How long a delivery waits in the queue of the handler's thread. */
+    LongSupplier queueMillis = () -> 0;
+
+    int callCount;
     int duplicates;
     int maxConcurrency;
 
@@ -123,7 +134,11 @@ final class GroupSimulation {
             for (Event<ByteBuffer> event : segment.events) {
                 boolean isBehind =
                         offset == null || offset < 0 || event.pointer().offset() < offset;
-                if (isBehind && !processed.get(number(event))) {
+                boolean isSkipped = isBehind
+                        || server.state()
+                                .progressIn(segment.name)
+                                .isProcessed(event.pointer().offset());
+                if (isSkipped && !processed.get(number(event))) {
                     throw new AssertionError(description + " " + offsets + " skips event " + event.pointer());
                 }
             }
@@ -145,6 +160,7 @@ final class GroupSimulation {
     private void markProcessed(int event) {
         duplicates += processed.get(event) ? 1 : 0;
         processed.set(event);
+        table.put(stream.keys.get(event), event);
     }
 
     /** One session, with the glue that {@link GroupSubscription} and {@link GroupConsumer} provide in production. */
@@ -152,12 +168,14 @@ final class GroupSimulation {
         final String name;
         final String id;
         final SimulatedProcess process;
+        final ConsumerState state = new ConsumerState(true, mode == Mode.BATCHES ? 20 : 1, segments -> {});
 
         private final long clockSkewMillis;
         private final Set<String> ownSessions;
         private final SimulatedServer.Client client;
         private final SimulatedSource source = new SimulatedSource(stream, random);
         private final GroupMember member;
+        private final EventDispatcher<?> dispatcher;
         private final Runnable emitAll;
         private final CompositeDisposable calls = new CompositeDisposable();
         private final Set<Integer> busyKeys = new HashSet<>();
@@ -173,7 +191,6 @@ final class GroupSimulation {
             this.clockSkewMillis = clockSkewMillis;
             this.ownSessions = ownSessions;
             this.client = server.new Client(process, memberId.session(), clockSkewMillis);
-            EventDispatcher<?> dispatcher;
             if (mode == Mode.CHECKPOINTS) {
                 var checkpoints = new CheckpointDispatcher<>(client, source, options.ackTimeout());
                 dispatcher = checkpoints;
@@ -184,7 +201,7 @@ final class GroupSimulation {
                         source,
                         GroupConsumer.RAW,
                         options,
-                        true,
+                        state,
                         (target, event, attempts, cause) -> server.call(process, () -> {
                                     deadLetters.add(number(event));
                                     markProcessed(number(event));
@@ -201,7 +218,7 @@ final class GroupSimulation {
             boolean isFirst = ownSessions.isEmpty();
             ownSessions.add(id);
             members.add(this);
-            member.join(namesake -> isFirst || ownSessions.contains(namesake))
+            member.join(joined -> {}, namesake -> isFirst || ownSessions.contains(namesake))
                     .onComplete(joined -> member.start(), member::fail);
         }
 
@@ -221,29 +238,63 @@ final class GroupSimulation {
         }
 
         private void onDelivery(PendingDelivery<ByteBuffer> delivery) {
-            int event = number(delivery.event());
-            int key = stream.keys.get(event);
-            checkPredecessor(event);
-            assertThat(busyKeys.add(key)).as("key %d is not in progress", key).isTrue();
-            assertThat(delivery.entry.window.size()).isLessThanOrEqualTo(options.maxPendingEvents());
+            assertThat(delivery.entries.get(0).window.size()).isLessThanOrEqualTo(options.maxPendingEvents());
             maxConcurrency = Math.max(maxConcurrency, ++running);
-            Call call = handler.apply(event);
-            Completable work = Completable.create(done -> {
-                done.setCancellable(() -> busyKeys.remove(key));
-                if (call.millis != Call.NEVER) {
-                    var unused = clock.schedule(process, call.millis, () -> {
-                        if (call.fails) {
+            Runnable ack = mode == Mode.TRANSFORM
+                    ? () -> delivery.ack(List.of(StreamRecord.of(delivery.value())), Integer.BYTES)
+                    : delivery::ack;
+            var invocation = new HandlerInvocation<>(delivery, this::call, ack, options.ackTimeout());
+            Runnable start = () -> {
+                var unused = invocation.subscribe(this::onCallEnded, this::onFailed, calls);
+            };
+            long delay = queueMillis.getAsLong();
+            if (delay == 0) {
+                start.run();
+            } else {
+                var unused = clock.schedule(process, delay, start);
+            }
+        }
+
+        /** A batch takes as long as its first event, and fails if any event fails. */
+        private Completable call(List<Event<ByteBuffer>> batch) {
+            List<Integer> events = batch.stream().map(GroupSimulation::number).toList();
+            Map<Integer, Integer> lastByKey = new HashMap<>();
+            try {
+                assertThat(state.isRunning() && member.hasLease(client.nanoTime()))
+                        .as("a call may start")
+                        .isTrue();
+                for (int event : events) {
+                    checkOrder(event, lastByKey.put(stream.keys.get(event), event));
+                }
+            } catch (AssertionError e) {
+                onFailed(e); // it would otherwise count as a failed attempt
+            }
+            callCount++;
+            List<Call> behavior = events.stream().map(handler::apply).toList();
+            return Completable.create(done -> {
+                done.setCancellable(() -> busyKeys.removeAll(lastByKey.keySet()));
+                if (behavior.get(0).millis != Call.NEVER) {
+                    var unused = clock.schedule(process, behavior.get(0).millis, () -> {
+                        if (behavior.stream().anyMatch(Call::fails)) {
                             done.tryOnError(new IllegalStateException("simulated failure"));
                         } else if (!done.isDisposed()) {
-                            markProcessed(event);
+                            events.forEach(GroupSimulation.this::markProcessed);
                             done.onComplete();
                         }
                     });
                 }
             });
-            Runnable ack = () -> delivery.ack(List.of(StreamRecord.of(delivery.value())), Integer.BYTES);
-            var unused = new HandlerInvocation<>(delivery, ignored -> work, ack, options.ackTimeout())
-                    .subscribe(this::onCallEnded, this::onFailed, calls);
+        }
+
+        private void checkOrder(int event, @Nullable Integer previousInBatch) {
+            if (previousInBatch == null) {
+                checkPredecessor(event);
+                assertThat(busyKeys.add(stream.keys.get(event)))
+                        .as("the key of %d is idle", event)
+                        .isTrue();
+            } else {
+                assertThat(stream.previous.get(event)).isEqualTo(previousInBatch);
+            }
         }
 
         private void onCallEnded() {
@@ -258,6 +309,12 @@ final class GroupSimulation {
         void kill() {
             process.isKilled = true;
             members.remove(this);
+        }
+
+        /** Closes the consumer. */
+        void close() {
+            state.isClosing = true;
+            dispatcher.finishCalls().onComplete(finished -> leave(), this::onFailed);
         }
 
         /** Cancels the subscription. */
@@ -292,6 +349,9 @@ final class GroupSimulation {
         public void onSegmentDeleted(String segment, NotFoundException cause) {
             throw new AssertionError(cause);
         }
+
+        @Override
+        public void onAssignment(Set<String> segments) {}
 
         @Override
         public void onEndOfData() {

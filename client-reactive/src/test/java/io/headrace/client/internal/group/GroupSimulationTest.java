@@ -53,6 +53,8 @@ final class GroupSimulationTest {
                 random.nextInt(200) == 0 ? Call.NEVER : random.nextInt(100),
                 event % 37 == 0 || random.nextInt(10) == 0);
         simulation.server.faultRate = setup.nextInt(3) * 0.003;
+        int maxQueueMillis = setup.nextInt(2) * 300;
+        simulation.queueMillis = () -> random.nextInt(1 + maxQueueMillis);
         double keyedShare = List.of(0.0, 0.9, 1.0, 1.0).get(setup.nextInt(4));
 
         for (int step = 0; step < STEPS; step++) {
@@ -95,6 +97,8 @@ final class GroupSimulationTest {
             case 16 -> simulation.server.append(ReaderRemoval.records(simulation.server.state(), member.id, Map.of()));
             case 17 -> simulation.server.append(List.of(new CreateCheckpoint("c" + step)));
             case 18 -> simulation.server.append(List.of(new CreateCheckpoint(CheckpointState.silentName("s" + step))));
+            case 19, 20 -> member.close();
+            case 21 -> simulation.server.append(List.of(new GroupRecord.SetUpdating(random.nextBoolean())));
             default -> {}
         }
     }

@@ -229,7 +229,8 @@ final class SimulatedServer {
 
         @Override
         public Future<Void> completeReset() {
-            throw new AssertionError("the simulation does not reset the group");
+            // The initiator of each simulated reset fails before it reaches the controller.
+            return update(state -> List.of(new GroupRecord.SetUpdating(false))).mapEmpty();
         }
 
         @Override

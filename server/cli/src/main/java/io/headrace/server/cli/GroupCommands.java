@@ -3,7 +3,6 @@ package io.headrace.server.cli;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.ReaderGroupConfiguration;
-import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamName;
 import io.headrace.client.spi.admin.GroupReset;
 import io.headrace.formats.ResetPosition;
@@ -48,10 +47,7 @@ final class GroupCommands {
             try {
                 boolean created = session.client()
                         .readerGroups(group.scope())
-                        .create(
-                                group.name(),
-                                ReaderGroupConfiguration.of(streams.toArray(new StreamName[0]))
-                                        .withRetention(Retention.BY_CHECKPOINT))
+                        .create(group.name(), ReaderGroupConfiguration.of(streams.toArray(new StreamName[0])))
                         .blockingGet();
                 session.printer()
                         .printResult(
@@ -94,7 +90,7 @@ final class GroupCommands {
     @Command(
             name = "reset",
             description = {
-                "Resets the position of a reader group. Its readers stop and must rejoin.",
+                "Resets the position of a reader group. Pravega readers must be restarted.",
                 "Deleted streams are removed from the group."
             })
     static void reset(

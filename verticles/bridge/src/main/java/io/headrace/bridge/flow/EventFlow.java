@@ -27,7 +27,7 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
     public static final int BATCH_BYTES = 128 << 10;
 
     /** Maximum number of events per batch. */
-    private static final int MAX_BATCH_EVENTS = 64;
+    public static final int MAX_BATCH_EVENTS = 64;
 
     /** Reader options for a peer with a single subscription. */
     public static final ReaderOptions DEFAULT_READER_OPTIONS = readerOptions(BATCH_BYTES);

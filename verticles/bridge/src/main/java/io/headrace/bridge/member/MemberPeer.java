@@ -3,6 +3,7 @@ package io.headrace.bridge.member;
 
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
+import io.headrace.bridge.protocol.SocketMessage;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -23,7 +24,7 @@ public interface MemberPeer {
     /** Returns the batch size per subscription, which shrinks as the peer adds subscriptions. */
     int batchBytes();
 
-    /** Returns the length of the largest frame that the peer can decode. A larger event counts as a failed attempt. */
+    /** Returns the length of the largest frame that the peer can decode. A larger event is a permanent failure. */
     default int maxFrameLength() {
         return Integer.MAX_VALUE;
     }
@@ -36,6 +37,13 @@ public interface MemberPeer {
 
     default void respond(JsonObject message) {
         var unused = send(format().encode(message));
+    }
+
+    /** Asks the peer to release a delivery that it has not started. Only version 2 of the protocol has this message. */
+    default void recall(String id, String deliveryId) {
+        if (format() == SocketFormat.JSON_V2) {
+            respond(SocketMessage.response("recall", id).put(SocketMessage.DELIVERY, deliveryId));
+        }
     }
 
     /** Responds to a message with an error. */

@@ -3,12 +3,14 @@ package io.headrace.bridge.member;
 
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.protocol.PeerFailure;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.ClosedException;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
+import io.headrace.client.HandlerException;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
@@ -57,22 +59,6 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
     /** An encoded event with its stream name and delivery ID. */
     record EncodedEvent(
             SocketFrame frame, String stream, String position, String deliveryId, Delivery<byte[]> delivery) {}
-
-    /** The failure that a peer reported with {@code nack}. */
-    private static final class PeerFailure extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        /** Replaces control characters, because the text is logged. */
-        PeerFailure(String error) {
-            super(error.replaceAll("\\p{Cc}", " "), null, false, false);
-        }
-
-        @Override
-        @SuppressWarnings("OverrideThrowableToString") // Dead letters record the peer's text, not a server class name.
-        public String toString() {
-            return String.valueOf(getMessage());
-        }
-    }
 
     private final String id;
     private final MemberPeer peer;
@@ -178,8 +164,18 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
         requireAccepted(answer(deliveryId, null));
     }
 
-    public void nack(String deliveryId, String error) {
+    public void nack(String deliveryId, Exception error) {
         requireAccepted(answer(deliveryId, error));
+    }
+
+    /** Returns a delivery without counting an attempt. */
+    public void release(String deliveryId) {
+        remove(deliveryId).delivery.release();
+        flow.pump();
+    }
+
+    public void extendTimeout(String deliveryId) {
+        find(deliveryId).delivery.extendTimeout();
     }
 
     /**
@@ -187,15 +183,22 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
      *
      * @return false if the delivery is stale, in which case the event will be delivered again
      */
-    public boolean answer(String deliveryId, @Nullable String error) {
+    public boolean answer(String deliveryId, @Nullable Exception error) {
         Delivery<byte[]> delivery = remove(deliveryId).delivery;
-        boolean isAccepted = error == null ? delivery.ack() : delivery.nack(new PeerFailure(error));
+        boolean isAccepted = error == null ? delivery.ack() : delivery.nack(error);
         flow.pump();
         return isAccepted;
     }
 
     private SentEvent remove(String deliveryId) {
-        SentEvent sent = unacknowledged.remove(deliveryId);
+        SentEvent sent = find(deliveryId);
+        unacknowledged.remove(deliveryId);
+        unacknowledgedBytes -= sent.bytes();
+        return sent;
+    }
+
+    private SentEvent find(String deliveryId) {
+        SentEvent sent = unacknowledged.get(deliveryId);
         if (sent == null) {
             throw ProblemException.badField(
                     SocketMessage.DELIVERY,
@@ -204,7 +207,6 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
                             : "does not belong to this membership; unacknowledged events are delivered again, with a"
                                     + " new ID, after each join");
         }
-        unacknowledgedBytes -= sent.bytes();
         return sent;
     }
 
@@ -223,7 +225,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
         context.owner().setTimer(Math.min(GRACE_MILLIS, sessionTimeout.toMillis()), timer -> leave());
     }
 
-    /** Leaves the group. Other members resume at the first unacknowledged event of each segment. */
+    /** Leaves the group. Other members receive the unacknowledged events. */
     public void leave() {
         if (!hasLeft) {
             hasLeft = true;
@@ -276,15 +278,25 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
             }
         }
         if (event.frame.length() > peer.maxFrameLength()) {
-            event.delivery.nack(
+            event.delivery.nack(HandlerException.permanent(
                     new PeerFailure("the event takes " + event.frame.length() + " characters as JSON, but the limit is "
-                            + peer.maxFrameLength() + "; read it with a Java client"));
+                            + peer.maxFrameLength() + "; read it with a Java client")));
+            flow.permit(1);
             return Future.succeededFuture();
         }
         SentEvent sent = new SentEvent(event.delivery, event.position);
         unacknowledged.put(event.deliveryId, sent);
         unacknowledgedBytes += sent.bytes();
+        watchRecall(event.deliveryId, event.delivery);
         return peer.send(event.frame);
+    }
+
+    private void watchRecall(String deliveryId, Delivery<?> delivery) {
+        delivery.onRecall(() -> context.runOnContext(v -> {
+            if (!hasLeft && !isDisconnected && unacknowledged.containsKey(deliveryId)) {
+                peer.recall(id, deliveryId);
+            }
+        }));
     }
 
     @Override

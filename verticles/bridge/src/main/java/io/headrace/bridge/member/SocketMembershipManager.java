@@ -10,7 +10,6 @@ import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
-import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -52,8 +51,7 @@ public final class SocketMembershipManager {
     }
 
     private Single<ReaderGroupConfiguration> configure(List<StreamName> streams, boolean startsAtTail) {
-        ReaderGroupConfiguration fromHead =
-                ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new)).withRetention(Retention.BY_CHECKPOINT);
+        ReaderGroupConfiguration fromHead = ReaderGroupConfiguration.of(streams.toArray(StreamName[]::new));
         return startsAtTail
                 ? Flowable.fromIterable(streams)
                         .concatMapSingle(client.administration()::tail)

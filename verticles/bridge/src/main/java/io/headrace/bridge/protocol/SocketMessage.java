@@ -3,6 +3,7 @@ package io.headrace.bridge.protocol;
 
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
+import io.headrace.client.HandlerException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.RetryPolicy;
@@ -28,6 +29,8 @@ public final class SocketMessage {
     public static final String DELIVERY = "delivery";
 
     private static final String DEAD_LETTER_STREAM = "deadLetterStream";
+    private static final String DELAY = "delayMillis";
+    private static final Duration MAX_WAIT = Duration.ofDays(1);
     private static final String EVENTS = "events";
     private static final Set<String> BATCH_FIELDS =
             Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction");
@@ -238,6 +241,12 @@ public final class SocketMessage {
             options = options.withSessionTimeout(
                     Duration.ofSeconds(body.number("sessionTimeout", MIN_SESSION_SECONDS, MAX_SESSION_SECONDS)));
         }
+        if (body.has("ackTimeout")) {
+            options = options.withAckTimeout(Duration.ofSeconds(body.number("ackTimeout", 1, MAX_WAIT.toSeconds())));
+        }
+        if (body.has("keyOrder")) {
+            options = options.withKeyOrder(body.flag("keyOrder"));
+        }
         return body.has("maxAttempts")
                 ? options.withRetry(RetryPolicy.attempts((int) body.number("maxAttempts", 1, Integer.MAX_VALUE)))
                 : options;
@@ -267,9 +276,17 @@ public final class SocketMessage {
     }
 
     /** Returns why a group member could not process an event, shortened to the length that a dead letter stores. */
-    public String error() {
+    public Exception error() {
         String error = body.textOr("error", "rejected by the reader");
-        return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
+        PeerFailure failure = new PeerFailure(error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)));
+        boolean isPermanent = body.flag("permanent");
+        if (!body.has(DELAY)) {
+            return isPermanent ? HandlerException.permanent(failure) : failure;
+        }
+        if (isPermanent) {
+            throw body.badField(DELAY, "cannot be combined with permanent");
+        }
+        return HandlerException.retryAfter(Duration.ofMillis(body.number(DELAY, 0, MAX_WAIT.toMillis())), failure);
     }
 
     /** Returns the event position that a group member acknowledges. */

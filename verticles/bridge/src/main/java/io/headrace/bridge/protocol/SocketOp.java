@@ -26,12 +26,17 @@ public enum SocketOp {
     ABORT(8, "abort", "transaction"),
     RESUME(9, "resume", "stream transaction lease"),
     STATUS(10, "status", "stream transaction"),
-    JOIN(11, "join", "group reader streams from permits sessionTimeout maxAttempts onFailure deadLetterStream"),
+    JOIN(
+            11,
+            "join",
+            "group reader streams from permits sessionTimeout ackTimeout keyOrder maxAttempts onFailure deadLetterStream"),
     ACKNOWLEDGE(12, "acknowledge", "position"),
     ACK(13, "ack", "delivery"),
-    NACK(14, "nack", "delivery error"),
+    NACK(14, "nack", "delivery error permanent delayMillis"),
     PING(15, "ping", ""),
-    AUTHENTICATE(16, "authenticate", "token");
+    AUTHENTICATE(16, "authenticate", "token"),
+    RELEASE(17, "release", "delivery"),
+    EXTEND(18, "extend", "delivery");
 
     /** A response code is the request code with this bit set. */
     private static final int RESPONSE_BIT = 0x80;
@@ -57,6 +62,7 @@ public enum SocketOp {
             Map.entry("joined", RESPONSE_BIT | JOIN.code),
             Map.entry("pong", RESPONSE_BIT | PING.code),
             Map.entry("authenticated", RESPONSE_BIT | AUTHENTICATE.code),
+            Map.entry("recall", 0xf9),
             Map.entry("heartbeat", 0xfa),
             Map.entry("events", 0xfb),
             Map.entry("position", 0xfc),

@@ -134,6 +134,17 @@ final class SocketMembershipTest {
         public boolean nack(Throwable cause) {
             return !isStale;
         }
+
+        @Override
+        public boolean release() {
+            return !isStale;
+        }
+
+        @Override
+        public void extendTimeout() {}
+
+        @Override
+        public void onRecall(Runnable action) {}
     }
 
     private SocketMembership join(Flowable<Event<byte[]>> events) {

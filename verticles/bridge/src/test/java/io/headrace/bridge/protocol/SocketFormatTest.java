@@ -74,7 +74,7 @@ final class SocketFormatTest {
         assertRejected("01 01 000000", "", "at least 6 bytes");
         assertRejected("02 01 00000000", "", "version must be 1");
         assertRejected("01 00 00000000", "", "code 0");
-        assertRejected("01 11 00000000", "", "code 17");
+        assertRejected("01 13 00000000", "", "code 19");
         assertRejected("01 01 00000003", "{}", "do not fit");
         assertRejected("01 01 ffffffff", "{}", "do not fit");
         assertRejected("01 01 00000002", "[]", "not a JSON object");

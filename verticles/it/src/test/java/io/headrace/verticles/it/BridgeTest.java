@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -127,11 +128,33 @@ final class BridgeTest {
     @Test
     void removesMemberThatNeverReplies() throws Exception {
         call("append", batch("a", "b"));
-        Member silent = new Member(JsonObject.of("sessionTimeout", 2));
+        Member silent = new Member(JsonObject.of("ackTimeout", 1));
         assertThat(take(silent.inbox, message -> message.containsKey("status")).getInteger("status"))
                 .isEqualTo(408);
 
         assertThat(new Member(JsonObject.of()).acknowledge(2)).containsExactly("a", "b");
+    }
+
+    @Test
+    void keepsMemberWhoseBatchOutlastsSessionTimeout() throws Exception {
+        call("append", batch("a", "b"));
+        Member member = new Member(JsonObject.of("sessionTimeout", 4, "batchSize", 1, "keyOrder", false));
+        Message<JsonObject> slow = member.inbox.take();
+        int before = member.heartbeats.get();
+        eventually("a session timeout passes", () -> member.heartbeats.get() > before + 11);
+        slow.reply(null);
+
+        assertThat(slow.body().getJsonArray("events")).hasSize(1);
+        assertThat(member.acknowledge(1)).containsExactly("b");
+    }
+
+    @Test
+    void preservesKeyOrderAfterFailedBatch() throws Exception {
+        call("append", batch("created", "paid", "shipped"));
+        Member member = new Member(JsonObject.of());
+        member.inbox.take().fail(1, "database is down");
+
+        assertThat(member.acknowledge(3)).containsExactly("created", "paid", "shipped");
     }
 
     @Test
@@ -209,11 +232,13 @@ final class BridgeTest {
     /** A group member that answers heartbeats and queues all other messages. */
     private final class Member {
         final BlockingQueue<Message<JsonObject>> inbox = new LinkedBlockingQueue<>();
+        final AtomicInteger heartbeats = new AtomicInteger();
 
         Member(JsonObject options) {
             String address = UUID.randomUUID().toString();
             vertx.eventBus().<JsonObject>consumer(address, message -> {
                 if (JsonArray.of().equals(message.body().getJsonArray("events"))) {
+                    heartbeats.incrementAndGet();
                     message.reply(null);
                 } else {
                     inbox.add(message);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.Administration;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConsumerOptions;
+import io.headrace.client.EventConsumer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.Header;
@@ -24,6 +25,7 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
+import io.reactivex.rxjava3.subjects.CompletableSubject;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -303,11 +305,11 @@ final class ConsoleIT {
                     .andThen(client.writer(stream, Serializers.utf8())
                             .writeAll(Flowable.just("done", "stuck", "later"), event -> "k"))
                     .blockingAwait();
-            TestObserver<Void> worker = client.readerGroups("jobs")
+            CompletableSubject unblocked = CompletableSubject.create();
+            EventConsumer worker = client.readerGroups("jobs")
                     .group("workers")
                     .reader("worker", Serializers.utf8())
-                    .handle(event -> event.value().equals("stuck") ? Completable.never() : Completable.complete())
-                    .test();
+                    .handle(event -> event.value().equals("stuck") ? unblocked : Completable.complete());
             page.await("fetch('/v1/scopes/jobs/readergroups/workers/lag').then(response => response.json())"
                     + ".then(lag => lag.segments.some(one => one.committedOffset > 0))");
             page.reloadWith("unwell.js");
@@ -316,7 +318,8 @@ final class ConsoleIT {
             page.await("document.querySelector('.event pre')?.innerText === 'stuck'");
             page.click("Show all events from here");
             page.await("document.querySelectorAll('.events tbody').length === 2");
-            worker.dispose();
+            unblocked.onComplete();
+            worker.close().blockingAwait();
             client.administration()
                     .deleteScopeRecursively("jobs")
                     .ignoreElement()
@@ -378,6 +381,7 @@ final class ConsoleIT {
                             .withRetry(RetryPolicy.attempts(1))
                             .withFailurePolicy(FailurePolicy.deadLetter(failed)))
                     .handle(event -> Completable.error(new IllegalStateException("<b>no address</b>")))
+                    .completion()
                     .test();
             page.navigate("#/streams/post/failed");
             page.click("Dead letters");

@@ -210,7 +210,9 @@ final class HttpAuthorizationTest {
                 SocketOp.ABORT,
                 SocketOp.ACKNOWLEDGE,
                 SocketOp.ACK,
-                SocketOp.NACK);
+                SocketOp.NACK,
+                SocketOp.RELEASE,
+                SocketOp.EXTEND);
         for (String user : List.of(GUEST, READER)) {
             WebSocket socket = socket(user);
             for (SocketOp op : SocketOp.values()) {

@@ -116,7 +116,7 @@ final class SocketGroupTest extends GatewayTest {
         List<Integer> done = new ArrayList<>();
         try (TestWebSocketPeer first = new TestWebSocketPeer()) {
             // Joining creates the group.
-            first.send(join("r", 100).put("streams", new JsonArray().add(stream.toString())));
+            first.send(join("r", 100).put("keyOrder", false).put("streams", new JsonArray().add(stream.toString())));
             assertJoined(first);
             JsonObject last = new JsonObject();
             for (int i = 0; i < 60; i++) {
@@ -139,7 +139,7 @@ final class SocketGroupTest extends GatewayTest {
         }
         // Rejoin under the same name before the segments are reassigned.
         try (TestWebSocketPeer second = new TestWebSocketPeer()) {
-            second.send(join("r", 60));
+            second.send(join("r", 60).put("keyOrder", false));
             assertJoined(second);
             JsonObject last = new JsonObject();
             for (int i = 0; i < 60; i++) {
@@ -340,7 +340,7 @@ final class SocketGroupTest extends GatewayTest {
         createGroup();
         write(0, 3);
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
-            assertJoined(peer.send(join("r", 3)));
+            assertJoined(peer.send(join("r", 3).put("keyOrder", false)));
             List<JsonObject> events = List.of(peer.nextJson(), peer.nextJson(), peer.nextJson());
             peer.send(answer("ack", events.get(2))).send(answer("ack", events.get(0)));
             assertError(peer.send(answer("nack", events.get(0))), 400, "has already been answered");
@@ -383,6 +383,27 @@ final class SocketGroupTest extends GatewayTest {
 
             assertJoined(peer.send(join("r", 1).put("maxAttempts", 1).put("onFailure", "skip")));
             assertThat(number(rejectAndGetNext(peer, peer.nextJson()))).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void appliesPermanentFailureAndDelayButCountsNoRelease() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 2);
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join("r", 10).put("onFailure", "skip")));
+            JsonObject event = peer.nextJson();
+            event = peer.send(answer("extend", event))
+                    .send(answer("release", event))
+                    .nextJson();
+            assertThat(event.getInteger("attempt")).isOne();
+            assertError(peer.send(answer("nack", event).put("delayMillis", -1)), 400, "delayMillis");
+            event = peer.send(answer("nack", event).put("delayMillis", 0)).nextJson();
+            assertThat(event.getInteger("attempt")).isEqualTo(2);
+            assertThat(number(peer.send(answer("nack", event).put("permanent", true))
+                            .nextJson()))
+                    .isOne();
         }
     }
 

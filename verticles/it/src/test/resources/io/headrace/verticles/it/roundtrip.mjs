@@ -48,5 +48,21 @@ for await (const delivery of client.join(`${scope}/workers`, { streams: [stream]
   }
 }
 
+// Three consumers in turn, whose handlers fail now and then, apply each event once and in order.
+const applied = []
+for (const count of [50, 100, 150]) {
+  const apply = async ({ text, attempt }) => {
+    if (text.endsWith('25') && attempt === 1) {
+      throw new Error('try again')
+    }
+    if (applied.push(text) === count) {
+      consumer.close()
+    }
+  }
+  const consumer = client.handle(`${scope}/handlers`, apply, { streams: [stream] })
+  await consumer.completion
+}
+assert.deepEqual(applied, texts.slice(0, 150))
+
 await assert.rejects(client.subscribe(`${scope}/missing`).next(), { status: 404 })
 console.log('passed')

@@ -82,8 +82,7 @@ public final class GroupRoutes {
                         .map(stream -> Resource.ofSegments(stream.scope(), stream.name()))
                         .toList());
         HttpAuthHandler.require(context, action);
-        ReaderGroupConfiguration settings =
-                ReaderGroupConfiguration.of(streams).withRetention(ReaderGroupConfiguration.Retention.BY_CHECKPOINT);
+        ReaderGroupConfiguration settings = ReaderGroupConfiguration.of(streams);
         Future<Boolean> done =
                 RxFutureAdapter.toFuture(loop, client.readerGroups(scope).create(name, settings));
         return HttpAuthHandler.auditChange(context, action, done, isNew -> isNew)

@@ -433,6 +433,8 @@ public final class SocketSession implements SocketPeer {
             case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
             case ACK -> subscriptionHandler.ack(id, message);
             case NACK -> subscriptionHandler.nack(id, message);
+            case RELEASE -> subscriptionHandler.release(id, message);
+            case EXTEND -> subscriptionHandler.extend(id, message);
             case AUTHENTICATE -> authenticate(id, message.token());
             case PING -> respond(SocketMessage.response("pong", id));
         }

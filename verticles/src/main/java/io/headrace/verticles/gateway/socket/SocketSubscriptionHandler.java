@@ -152,6 +152,14 @@ public final class SocketSubscriptionHandler {
         member(id).nack(message.delivery(), message.error());
     }
 
+    void release(String id, SocketMessage message) {
+        member(id).release(message.delivery());
+    }
+
+    void extend(String id, SocketMessage message) {
+        member(id).extendTimeout(message.delivery());
+    }
+
     void unsubscribe(String id) {
         FeedSubscription subscription = subscriptions.remove(id);
         if (subscription != null) {

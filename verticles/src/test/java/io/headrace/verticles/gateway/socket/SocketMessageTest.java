@@ -156,7 +156,7 @@ public final class SocketMessageTest {
                 message.permits();
             }
             case ACKNOWLEDGE -> message.position();
-            case ACK -> message.delivery();
+            case ACK, RELEASE, EXTEND -> message.delivery();
             case NACK -> {
                 message.delivery();
                 message.error();

@@ -1,0 +1,211 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import io.headrace.client.ConflictException;
+import io.headrace.client.NotFoundException;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroupConfiguration.Bounds;
+import io.headrace.client.StreamCut;
+import io.headrace.client.StreamName;
+import io.headrace.client.UnavailableException;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.group.GroupRecord.Replace;
+import io.headrace.client.internal.group.GroupRecord.SetUpdating;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.revision.SharedState;
+import io.headrace.codecs.flow.Backoff;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Resets a reader group while its members are running. Confined to the event loop.
+ *
+ * <ol>
+ *   <li><b>Pause.</b> The state is marked as updating. Members with sessions finish their calls and release their
+ *       segments. Those that do not are removed, so the positions no longer change.
+ *   <li><b>Decide.</b> The controller stores the new configuration, on the condition that its generation is unchanged.
+ *   <li><b>Apply.</b> One conditional append replaces the state. It copies the positions of the streams that do not move
+ *       from the state that it replaces. The members then rejoin.
+ * </ol>
+ *
+ * <p>If the initiator fails, a member applies the controller's configuration, or ends the pause if that is unchanged.
+ */
+final class GroupResetter {
+    private static final int MAX_ATTEMPTS = 10;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** Must be well below the time after which members consider a reset interrupted. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
+
+    /** @param copied the streams whose state is copied, as {@code scope/stream} */
+    private record Plan(GroupConfig config, InitialSegments initial, Set<String> copied) {}
+
+    private final LoopResources resources;
+    private final StreamName group;
+    private final GroupCalls calls;
+    private final SharedState<GroupState, GroupRecord> shared;
+    private final Backoff backoff = ClientLoop.newBackoff();
+    private int attempts;
+
+    GroupResetter(LoopResources resources, StreamName group, SharedState<GroupState, GroupRecord> shared) {
+        this.resources = resources;
+        this.group = group;
+        this.calls = new GroupCalls(resources.controller());
+        this.shared = shared;
+    }
+
+    /**
+     * Resets the group to a configuration derived from its current state. May be called once.
+     *
+     * @param keepsPosition whether a stream that the group already reads ignores its new start cut
+     */
+    Future<Void> reset(
+            Function<? super GroupState, ReaderGroupConfiguration> settings, Predicate<StreamName> keepsPosition) {
+        return calls.get(group.scope(), group.name())
+                .compose(stored -> shared.fetch().compose(state -> {
+                    // A configuration that was stored after its pause had ended has stale cuts, so it is overwritten.
+                    long expected = Math.max(state.config().generation(), state.updating() ? 0 : stored.generation());
+                    GroupConfig target = new GroupConfig(
+                            settings.apply(state), state.config().id(), expected);
+                    // The first plan only keeps an invalid reset from disturbing the members.
+                    return plan(state, target, keepsPosition).compose(valid -> pause(state.config())
+                            .compose(paused -> plan(paused, target, keepsPosition))
+                            .compose(plan -> calls.update(group.scope(), group.name(), plan.config)
+                                    .compose(generation -> apply(plan, generation)))
+                            .recover(cause -> recover(cause).compose(resolved -> reset(settings, keepsPosition))));
+                }));
+    }
+
+    /** Ends the pause. Succeeds if the reset should be attempted again. */
+    private Future<Void> recover(Throwable cause) {
+        if (cause instanceof ConflictException && ++attempts < MAX_ATTEMPTS) {
+            return delay(backoff.nextWithJitter()).compose(elapsed -> resolveInterrupted());
+        }
+        // After a timeout, the controller may still store the configuration.
+        return cause instanceof UnavailableException
+                ? Future.failedFuture(cause)
+                : resolveInterrupted().transform(resolved -> Future.failedFuture(cause));
+    }
+
+    private Future<Plan> plan(GroupState state, GroupConfig target, Predicate<StreamName> keepsPosition) {
+        Map<String, StreamCut> confirmed = GroupView.confirmed(state);
+        Map<StreamName, StreamCut> cuts = new HashMap<>();
+        Set<String> copied = new TreeSet<>();
+        List<Future<?>> lookups = new ArrayList<>();
+        state.config().settings().streams().forEach((name, bounds) -> {
+            StreamName stream = StreamName.of(name);
+            Bounds next = target.settings().streams().get(name);
+            if (next == null || !keepsPosition.test(stream)) {
+                return;
+            }
+            if (next.to().equals(bounds.to())) {
+                copied.add(name);
+            } else if (bounds.to().isPresent() && confirmed.containsKey(name)) {
+                // The state no longer lists the segments that have reached the old end cut.
+                throw new ConflictException(
+                        "cannot change the end cut of stream " + name + " while reader group " + group
+                                + " is reading it; wait until the group has reached it, or reset the stream to a start cut");
+            }
+            // A stream without a position has been read to its end.
+            Optional.ofNullable(confirmed.get(name))
+                    .or(bounds::to)
+                    .ifPresentOrElse(
+                            cut -> cuts.put(stream, cut),
+                            () -> lookups.add(SegmentOperations.tailOffsets(resources, stream)
+                                    .onSuccess(tail -> cuts.put(stream, new StreamCut(stream, tail)))));
+        });
+        return Future.all(lookups).compose(all -> {
+            GroupConfig config = new GroupConfig(target.settings().from(cuts), target.id(), target.generation());
+            return InitialSegments.of(resources, config).map(initial -> new Plan(config, initial, copied));
+        });
+    }
+
+    private Future<GroupState> pause(GroupConfig expected) {
+        return shared.update(state ->
+                        state.config().equals(expected) ? List.of(new SetUpdating(true)) : List.<GroupRecord>of())
+                .compose(marked -> awaitRelease(marked, System.nanoTime() + RELEASE_TIMEOUT.toNanos()));
+    }
+
+    private Future<GroupState> awaitRelease(GroupState state, long deadlineNanos) {
+        if (awaitedMembers(state).isEmpty() || System.nanoTime() - deadlineNanos > 0) {
+            return shared.update(current -> ReaderRemoval.records(current, awaitedMembers(current), Map.of()));
+        }
+        return delay(POLL_INTERVAL)
+                .compose(elapsed -> shared.fetch())
+                .compose(next -> awaitRelease(next, deadlineNanos));
+    }
+
+    private static List<String> awaitedMembers(GroupState state) {
+        return state.assigned().keySet().stream()
+                .filter(id -> state.updating()
+                        && MemberId.parse(id).isPresent()
+                        && !state.segmentsOf(id).isEmpty())
+                .toList();
+    }
+
+    private Future<Void> delay(Duration time) {
+        Promise<Void> elapsed = Promise.promise();
+        var unused = resources.loop().schedule(time, elapsed::complete);
+        return elapsed.future();
+    }
+
+    private Future<Void> apply(Plan plan, long generation) {
+        GroupConfig config = new GroupConfig(plan.config.settings(), plan.config.id(), generation);
+        return shared.update(state -> state.config().generation() < generation
+                        ? records(state, plan, config)
+                        : List.<GroupRecord>of())
+                .mapEmpty();
+    }
+
+    private static List<GroupRecord> records(GroupState before, Plan plan, GroupConfig config) {
+        List<GroupRecord> records = new ArrayList<>(plan.initial.resetRecords(config));
+        GroupState started = before;
+        for (GroupRecord change : records) {
+            started = started.apply(change);
+        }
+        GroupState after = started;
+        for (String stream : plan.copied) {
+            after = after.withPositionOf(before, stream);
+        }
+        if (!after.equals(started)) {
+            records.add(new Replace(after.withCheckpoint(Map.of())));
+        }
+        return records;
+    }
+
+    /** Completes a reset that the controller has stored, or else ends its pause. */
+    Future<Void> resolveInterrupted() {
+        return shared.fetch()
+                .compose(state -> calls.get(group.scope(), group.name()).compose(stored -> {
+                    if (stored.generation() <= state.config().generation()) {
+                        return resume(state.config());
+                    }
+                    return InitialSegments.of(resources, stored)
+                            .compose(
+                                    initial -> apply(new Plan(stored, initial, Set.of()), stored.generation()),
+                                    // A stream has been deleted since, which must not pause the others forever.
+                                    cause -> cause instanceof NotFoundException
+                                            ? resume(state.config())
+                                            : Future.failedFuture(cause));
+                }));
+    }
+
+    private Future<Void> resume(GroupConfig expected) {
+        return shared.update(state -> state.updating() && state.config().equals(expected)
+                        ? List.of(new SetUpdating(false))
+                        : List.<GroupRecord>of())
+                .mapEmpty();
+    }
+}

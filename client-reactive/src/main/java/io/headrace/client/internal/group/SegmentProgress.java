@@ -1,0 +1,85 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client.internal.group;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * A group's progress in one segment beyond its first unprocessed event. Losing it, or any suffix of it, only causes events
+ * to be repeated. Offsets are in bytes.
+ *
+ * @param offset the offset of the first unprocessed event
+ * @param processed the end offset of each range of processed events, by start offset
+ * @param failures the number of failed attempts, by event offset
+ */
+public record SegmentProgress(long offset, NavigableMap<Long, Long> processed, NavigableMap<Long, Integer> failures) {
+
+    public static final SegmentProgress NONE = new SegmentProgress(0, new TreeMap<>(), new TreeMap<>());
+
+    /** Bounds the size of a commit. An entry typically takes 2 to 6 bytes. */
+    private static final int MAX_SEGMENT_ENTRIES = 1 << 13;
+
+    /** Bounds the size of the group's snapshot. */
+    private static final int MAX_GROUP_ENTRIES = 1 << 15;
+
+    public SegmentProgress {
+        processed = Collections.unmodifiableNavigableMap(processed);
+        failures = Collections.unmodifiableNavigableMap(failures);
+    }
+
+    /** Returns how many ranges, and how many failure counts, each segment of a group may store. */
+    static int maxEntries(int segments) {
+        return Math.min(MAX_SEGMENT_ENTRIES, MAX_GROUP_ENTRIES / segments);
+    }
+
+    boolean isEmpty() {
+        return processed.isEmpty() && failures.isEmpty();
+    }
+
+    boolean isProcessed(long eventOffset) {
+        Map.Entry<Long, Long> range = processed.floorEntry(eventOffset);
+        return range != null && eventOffset < range.getValue();
+    }
+
+    /** Collects progress in offset order, and drops the entries that exceed a limit. */
+    static final class Builder {
+        private final int maxEntries;
+        private final NavigableMap<Long, Long> processed = new TreeMap<>();
+        private final NavigableMap<Long, Integer> failures = new TreeMap<>();
+
+        Builder(int maxEntries) {
+            this.maxEntries = maxEntries;
+        }
+
+        void addProcessed(long start, long end) {
+            Map.Entry<Long, Long> last = processed.lastEntry();
+            if (last != null && last.getValue() == start) {
+                processed.put(last.getKey(), end);
+            } else if (processed.size() < maxEntries) {
+                processed.put(start, end);
+            }
+        }
+
+        void addFailures(long eventOffset, int count) {
+            if (count > 0 && failures.size() < maxEntries) {
+                failures.put(eventOffset, count);
+            }
+        }
+
+        /** Adds the part of {@code other} that starts at {@code from}. */
+        void addTail(SegmentProgress other, long from) {
+            other.processed.forEach((start, end) -> {
+                if (end > from) {
+                    addProcessed(Math.max(start, from), end);
+                }
+            });
+            other.failures.tailMap(from).forEach(this::addFailures);
+        }
+
+        SegmentProgress build(long offset) {
+            return processed.isEmpty() && failures.isEmpty() ? NONE : new SegmentProgress(offset, processed, failures);
+        }
+    }
+}

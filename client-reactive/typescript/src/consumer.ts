@@ -1,0 +1,193 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+import type { Channel, Connection } from './connection.js'
+import { type Delivery, isStaleAnswer, toDelivery } from './delivery.js'
+import { HeadraceError, requireRange } from './errors.js'
+import type { MemberOptions } from './group.js'
+import { errorOf, type Message, randomName } from './protocol.js'
+
+export interface ConsumerOptions extends MemberOptions {
+  /** The maximum number of calls in progress, 1 to 1,000 (default 64). */
+  concurrency?: number
+  /** The seconds that `close` waits for the calls in progress (default 25). */
+  drainTimeout?: number
+}
+
+/** Processes an event. Unless it answers the delivery itself, its result is an `ack`, and an error a `nack`. */
+export type Handler = (delivery: Delivery) => unknown
+
+/** Calls a handler for this member's share of a group's events. It requests only as many events as it can start. */
+export class Consumer {
+  /** Resolves when the consumer has been closed or the group has ended. Rejects after a permanent failure. */
+  readonly completion: Promise<void>
+
+  readonly #options: MemberOptions
+  readonly #concurrency: number
+  readonly #drainTimeout: number
+
+  /** After a reconnect, a delivery waits here while a call of the previous membership has its key. */
+  readonly #waiting = new Map<string, Delivery>()
+  readonly #busyKeys = new Set<string>()
+
+  #settle!: (error?: HeadraceError) => void
+  #state: 'running' | 'paused' | 'closing' | 'closed' = 'running'
+  #id?: string
+  #hasJoined = false
+  #permits = 0
+  #error?: HeadraceError
+  #drainTimer?: ReturnType<typeof setTimeout>
+
+  readonly #channel: Channel = {
+    onStart: id => {
+      if (this.#state === 'closing') {
+        return // joining would replace a successor with the same name
+      }
+      this.#id = id
+      this.#permits = 0
+      this.connection.send({ ...this.#options, op: 'join', id, group: this.group, permits: 0 })
+    },
+    onMessage: message => {
+      this.#receive(message)
+      this.#advance()
+    },
+    onInterrupt: () => this.#forgetMembership(),
+    onFailure: error => this.#onEnded(error),
+    onClose: () => void this.close()
+  }
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly group: string,
+    private readonly handler: Handler,
+    { concurrency = 64, drainTimeout = 25, reader = randomName(), ...options }: ConsumerOptions
+  ) {
+    if (typeof handler !== 'function') {
+      throw new TypeError(`the handler must be a function, got ${typeof handler}`)
+    }
+    this.#options = { ...options, reader }
+    this.#concurrency = requireRange('concurrency', concurrency, 1, 1000)
+    this.#drainTimeout = requireRange('drainTimeout', drainTimeout, 0, 86_400)
+    this.completion = new Promise((resolve, reject) => (this.#settle = error => (error ? reject(error) : resolve())))
+    connection.attach(this.#channel)
+  }
+
+  /** Starts no further calls until `resume`. The consumer keeps its segments. */
+  pause(): void {
+    if (this.#state === 'running') {
+      this.#state = 'paused'
+      this.#advance()
+    }
+  }
+
+  /** Continues after `pause`. */
+  resume(): void {
+    if (this.#state === 'paused') {
+      this.#state = 'running'
+      this.#advance()
+    }
+  }
+
+  /** Starts no further calls, waits for those in progress, and leaves the group. Returns `completion`. */
+  close(): Promise<void> {
+    if (this.#state === 'running' || this.#state === 'paused') {
+      this.#state = 'closing'
+      this.#drainTimer = setTimeout(() => {
+        const problem = `a call exceeded the drainTimeout of ${this.#drainTimeout} seconds`
+        this.#error ??= new HeadraceError(408, `${problem}; its event will be delivered again`)
+        this.#leave()
+      }, this.#drainTimeout * 1000)
+      this.#advance()
+    }
+    return this.completion
+  }
+
+  #receive(message: Message): void {
+    if (message.op === 'joined') {
+      this.#hasJoined = true
+    } else if (message.op === 'event') {
+      this.#permits--
+      this.#waiting.set(
+        message.delivery,
+        toDelivery(message, answer => answer.id === this.#id && this.connection.send(answer))
+      )
+    } else if (message.op === 'recall') {
+      this.#release(message.delivery)
+    } else if (message.op === 'ended') {
+      this.#onEnded()
+    } else if (message.op === 'error' && !isStaleAnswer(message)) {
+      this.connection.recover(this.#channel, errorOf(message))
+    }
+  }
+
+  #release(id: string): void {
+    this.#waiting.get(id)?.release()
+    this.#waiting.delete(id)
+  }
+
+  #advance(): void {
+    for (const [id, delivery] of this.#waiting) {
+      const key = this.#options.keyOrder === false ? id : keyOf(delivery)
+      if (this.#state !== 'running') {
+        this.#release(id)
+      } else if (!this.#busyKeys.has(key)) {
+        this.#waiting.delete(id)
+        void this.#call(key, delivery)
+      }
+    }
+    if (this.#state === 'running' && this.#hasJoined) {
+      this.#grantPermits()
+    } else if (this.#state === 'closing' && this.#busyKeys.size === 0) {
+      this.#leave()
+    }
+  }
+
+  #grantPermits(): void {
+    const permits = this.#concurrency - this.#busyKeys.size - this.#waiting.size - this.#permits
+    if (permits > this.#permits) {
+      this.#permits += permits
+      this.connection.send({ op: 'permit', id: this.#id!, permits })
+    }
+  }
+
+  async #call(key: string, delivery: Delivery): Promise<void> {
+    this.#busyKeys.add(key)
+    try {
+      await this.handler.call(undefined, delivery)
+      delivery.ack()
+    } catch (error) {
+      if (this.#state === 'closing') {
+        delivery.release() // the application's shutdown may have caused the error
+      } else {
+        delivery.nack(error)
+      }
+    }
+    this.#busyKeys.delete(key)
+    this.#advance()
+  }
+
+  #forgetMembership(): void {
+    this.#id = undefined
+    this.#hasJoined = false
+    this.#waiting.clear()
+  }
+
+  #onEnded(error?: HeadraceError): void {
+    this.#error = error
+    this.#forgetMembership()
+    this.connection.detach(this.#channel)
+    void this.close()
+  }
+
+  #leave(): void {
+    this.#state = 'closed'
+    clearTimeout(this.#drainTimer)
+    if (this.#id) {
+      this.connection.send({ op: 'unsubscribe', id: this.#id })
+    }
+    this.#forgetMembership()
+    this.connection.detach(this.#channel)
+    this.#settle(this.#error)
+  }
+}
+
+const keyOf = ({ stream, key, keyBase64, segment }: Delivery) => `${stream}/${key ?? keyBase64 ?? segment}`
