@@ -69,6 +69,10 @@ public final class ZooKeeperMember {
         // findings/zookeeper-tls-failover.sh.
         System.setProperty(Learner.LEARNER_CLOSE_SOCKET_ASYNC, "true");
         System.setProperty(LearnerHandler.LEADER_CLOSE_SOCKET_ASYNC, "true");
+        // By default, a follower gives a busy new leader only 0.4 s to open its port, and the leader then waits for
+        // that follower until the init limit.
+        System.setProperty("zookeeper.leaderConnectDelayDuringRetryMs", "400");
+        System.setProperty("zookeeper.leader.maxTimeToWaitForEpoch", "2000");
         Properties properties = new Properties();
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
         properties.setProperty("initLimit", Integer.toString(INIT_MILLIS / TICK_MILLIS));
