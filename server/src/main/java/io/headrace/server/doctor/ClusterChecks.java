@@ -53,7 +53,9 @@ final class ClusterChecks {
     /** Checks the cluster state and returns whether there are live nodes. */
     private boolean checkCluster(String zooKeeper, List<String> reachable, Findings findings)
             throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS)) {
+        // The ZooKeeper client divides its timeout among the servers, and each needs time for a TLS handshake.
+        int timeoutMillis = CONNECT_MILLIS * zooKeeper.split(",", -1).length;
+        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, timeoutMillis)) {
             for (String server : reachable) {
                 checkJoinedQuorum(server, findings);
             }
