@@ -9,6 +9,7 @@ import { type SubscribeOptions, Subscription } from './subscription.js'
 /** A client whose subscriptions, group readers and producers share one WebSocket, which is open while any of them is. */
 export class HeadraceClient {
   readonly #connection: Connection
+  readonly #consumers = new Set<Consumer>()
 
   /** @param urls one or more gateways of a cluster, such as `https://example.org:10081`, which are tried in turn */
   constructor(urls: string | string[], options: ClientOptions = {}) {
@@ -22,7 +23,11 @@ export class HeadraceClient {
 
   /** Joins the reader group `scope/group`, and calls a handler for each event: concurrently, but in order for each key. */
   handle(group: string, handler: Handler, options: ConsumerOptions = {}): Consumer {
-    return new Consumer(this.#connection, group, handler, options)
+    const consumer: Consumer = new Consumer(this.#connection, group, handler, options, () =>
+      this.#consumers.delete(consumer)
+    )
+    this.#consumers.add(consumer)
+    return consumer
   }
 
   /** Joins the reader group `scope/group`, for a loop that answers each delivery itself. */
@@ -35,8 +40,11 @@ export class HeadraceClient {
     return new Producer(this.#connection, stream, { ...options })
   }
 
-  /** Ends all iterations, rejects unacknowledged events, and closes the socket once all consumers have drained. */
-  close(): void {
+  /** Drains all consumers. Then ends all iterations, rejects unacknowledged events and closes the socket. */
+  async close(): Promise<void> {
+    if (this.#consumers.size > 0) {
+      await Promise.allSettled([...this.#consumers].map(consumer => consumer.close()))
+    }
     this.#connection.close()
   }
 }

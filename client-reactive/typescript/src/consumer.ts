@@ -59,7 +59,8 @@ export class Consumer {
     private readonly connection: Connection,
     private readonly group: string,
     private readonly handler: Handler,
-    { concurrency = 64, drainTimeout = 25, reader = randomName(), ...options }: ConsumerOptions
+    { concurrency = 64, drainTimeout = 25, reader = randomName(), ...options }: ConsumerOptions,
+    private readonly onClosed: () => void
   ) {
     if (typeof handler !== 'function') {
       throw new TypeError(`the handler must be a function, got ${typeof handler}`)
@@ -186,6 +187,7 @@ export class Consumer {
     }
     this.#forgetMembership()
     this.connection.detach(this.#channel)
+    this.onClosed()
     this.#settle(this.#error)
   }
 }

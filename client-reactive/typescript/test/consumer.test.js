@@ -32,6 +32,18 @@ test('close finishes the calls in progress and starts no others', async t => {
   assert.equal(timers.size, 0)
 })
 
+test('client stays usable until its consumers have drained', async t => {
+  const { calls, client, socket } = await consuming(t)
+  socket.reply('event', { delivery: 'a' })
+  client.subscribe('s/a')
+  const closed = client.close()
+  await settle()
+  assert.equal(socket.last.op, 'subscribe')
+  calls[0].resolve()
+  await closed
+  assert.ok(socket.isClosed)
+})
+
 test('closing consumer does not rejoin', async t => {
   const { consumer, socket, accept } = await consuming(t)
   socket.reply('event', { delivery: 'a' })

@@ -27,6 +27,7 @@ public interface EventConsumer {
      *
      * @return completes once the consumer has left, or if it had already ended. Fails with {@link ProcessingException}
      *     if a call exceeds {@link ConsumerOptions#drainTimeout}; that call is disposed, and its event delivered again.
+     *     Fails with {@link UnavailableException} if leaving takes another 15 seconds. A handler must not wait for it.
      */
     Completable close();
 

@@ -250,7 +250,8 @@ public final class ReaderGroup {
     }
 
     /**
-     * Like {@link #reset(ReaderGroupConfiguration)}, but keeps the position in some streams.
+     * Like {@link #reset(ReaderGroupConfiguration)}, but keeps the position in some streams. Fails with
+     * {@link ConflictException} if a member does not finish its calls for these streams within 20 seconds.
      *
      * @param unmoved the streams whose start cuts are ignored if the group already reads them
      */
@@ -261,7 +262,7 @@ public final class ReaderGroup {
 
     /**
      * Changes the group's streams or settings, and keeps the position in each stream that it already reads. Members
-     * rejoin, as after {@link #reset(ReaderGroupConfiguration)}. Fails with {@link ConflictException} if this would change
+     * rejoin, as after {@link #reset(ReaderGroupConfiguration, Set)}. Fails with {@link ConflictException} if this would change
      * an end cut that the group has not reached.
      */
     public Completable reconfigure(ReaderGroupConfiguration settings) {

@@ -274,6 +274,25 @@ final class ConsumerDeploymentTest extends GroupTestBase {
     }
 
     @Test
+    void rejectsReconfigurationInsteadOfOvertakingSlowCall() throws Exception {
+        write(input, 0, 14);
+        Promise<Void> reply = Promise.promise();
+        CompletableSubject started = CompletableSubject.create();
+        EventConsumer consumer = reader(client).handle(EventHandler.ofFuture(event -> {
+            started.onComplete();
+            return reply.future().map(done -> applied.add(event.value()));
+        }));
+        started.blockingAwait();
+
+        assertThatThrownBy(group.reconfigure(ReaderGroupConfiguration.of(input))::blockingAwait)
+                .hasMessageContaining("did not release its segments");
+
+        reply.complete();
+        admin.sealStream(input).andThen(consumer.completion()).blockingAwait();
+        assertOrder(applied, KEYS, 14);
+    }
+
+    @Test
     void changesEndCutOnlyAfterGroupHasReachedIt() {
         write(input, 0, 70);
         ReaderGroupConfiguration unbounded = ReaderGroupConfiguration.of(input);

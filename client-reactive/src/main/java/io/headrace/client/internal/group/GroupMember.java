@@ -43,7 +43,7 @@ final class GroupMember implements EventDispatcher.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
     /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
-    private static final Duration RESET_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RESET_TIMEOUT = GroupResetter.UNMOVED_RELEASE_TIMEOUT.plusSeconds(5);
 
     /** Receives the member's signals. */
     interface Listener {

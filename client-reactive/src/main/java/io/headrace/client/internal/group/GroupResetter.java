@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,8 @@ import java.util.function.Predicate;
  *
  * <ol>
  *   <li><b>Pause.</b> The state is marked as updating. Members with sessions finish their calls and release their
- *       segments. Those that do not are removed, so the positions no longer change.
+ *       segments. One that does not is removed, or fails the reset if it reads an unmoved stream, because its late
+ *       calls would overwrite newer results.
  *   <li><b>Decide.</b> The controller stores the new configuration, on the condition that its generation is unchanged.
  *   <li><b>Apply.</b> One conditional append replaces the state. It copies the positions of the streams that do not move
  *       from the state that it replaces. The members then rejoin.
@@ -46,7 +48,10 @@ final class GroupResetter {
     private static final int MAX_ATTEMPTS = 10;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** Must be well below the time after which members consider a reset interrupted. */
+    /** How long members may take to release the segments of unmoved streams, before the reset fails. */
+    static final Duration UNMOVED_RELEASE_TIMEOUT = Duration.ofSeconds(20);
+
+    /** How long members may take to release the other segments, before they are removed. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     /** @param copied the streams whose state is copied, as {@code scope/stream} */
@@ -80,7 +85,7 @@ final class GroupResetter {
                     GroupConfig target = new GroupConfig(
                             settings.apply(state), state.config().id(), expected);
                     // The first plan only keeps an invalid reset from disturbing the members.
-                    return plan(state, target, keepsPosition).compose(valid -> pause(state.config())
+                    return plan(state, target, keepsPosition).compose(valid -> pause(state.config(), valid.copied)
                             .compose(paused -> plan(paused, target, keepsPosition))
                             .compose(plan -> calls.update(group.scope(), group.name(), plan.config)
                                     .compose(generation -> apply(plan, generation)))
@@ -132,19 +137,33 @@ final class GroupResetter {
         });
     }
 
-    private Future<GroupState> pause(GroupConfig expected) {
+    private Future<GroupState> pause(GroupConfig expected, Set<String> unmoved) {
         return shared.update(state ->
                         state.config().equals(expected) ? List.of(new SetUpdating(true)) : List.<GroupRecord>of())
-                .compose(marked -> awaitRelease(marked, System.nanoTime() + RELEASE_TIMEOUT.toNanos()));
+                .compose(marked -> awaitRelease(marked, unmoved, System.nanoTime()));
     }
 
-    private Future<GroupState> awaitRelease(GroupState state, long deadlineNanos) {
-        if (awaitedMembers(state).isEmpty() || System.nanoTime() - deadlineNanos > 0) {
+    private Future<GroupState> awaitRelease(GroupState state, Set<String> unmoved, long startNanos) {
+        long elapsedNanos = System.nanoTime() - startNanos;
+        List<String> awaited = awaitedMembers(state);
+        Optional<String> busy = awaited.stream()
+                .filter(id -> !Collections.disjoint(
+                        unmoved,
+                        StreamCutConverter.byStream(state.segmentsOf(id)).keySet()))
+                .findFirst();
+        if (busy.isPresent() && elapsedNanos > UNMOVED_RELEASE_TIMEOUT.toNanos()) {
+            attempts = MAX_ATTEMPTS;
+            return Future.failedFuture(
+                    new ConflictException("reader " + MemberId.nameOf(busy.get()) + " of reader group " + group
+                            + " did not release its segments within " + UNMOVED_RELEASE_TIMEOUT.toSeconds()
+                            + " s, so nothing was changed; retry, or stop or remove the reader first"));
+        }
+        if (awaited.isEmpty() || (busy.isEmpty() && elapsedNanos > RELEASE_TIMEOUT.toNanos())) {
             return shared.update(current -> ReaderRemoval.records(current, awaitedMembers(current), Map.of()));
         }
         return delay(POLL_INTERVAL)
                 .compose(elapsed -> shared.fetch())
-                .compose(next -> awaitRelease(next, deadlineNanos));
+                .compose(next -> awaitRelease(next, unmoved, startNanos));
     }
 
     private static List<String> awaitedMembers(GroupState state) {

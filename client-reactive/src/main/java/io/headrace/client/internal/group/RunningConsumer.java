@@ -10,6 +10,7 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.subjects.CompletableSubject;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
 final class RunningConsumer implements EventConsumer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunningConsumer.class);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(15);
 
     private final ClientLoop loop;
     private final ConsumerState state;
@@ -35,14 +37,12 @@ final class RunningConsumer implements EventConsumer {
     /** Subscribes to the sequence of sessions on the caller's context. */
     void start(String description, Completable sessions) {
         ClientLoop.Cancellable hook = loop.addDrainHook(this::drain);
-        Completable left = loop.completable(
-                        () -> session.get().map(GroupSubscription::left).orElseGet(Future::succeededFuture))
-                .onErrorComplete();
+        Completable left = loop.completable(this::awaitLeave);
         // Leaving cannot succeed while the server is unavailable, so that error is not delayed.
-        sessions.andThen(left)
-                .onErrorResumeNext(cause -> cause instanceof UnavailableException
+        sessions.onErrorResumeNext(cause -> cause instanceof UnavailableException
                         ? Completable.error(cause)
-                        : left.andThen(Completable.error(cause)))
+                        : left.onErrorComplete().andThen(Completable.error(cause)))
+                .andThen(left)
                 .onErrorComplete(cause -> state.isClosing && cause instanceof ClosedException)
                 .doOnError(cause -> {
                     if (!termination.hasObservers()) {
@@ -51,6 +51,19 @@ final class RunningConsumer implements EventConsumer {
                 })
                 .doOnTerminate(hook::cancel)
                 .subscribe(termination);
+    }
+
+    private Future<Void> awaitLeave() {
+        Promise<Void> left = Promise.promise();
+        ClientLoop.Cancellable timer = loop.schedule(
+                LEAVE_TIMEOUT,
+                () -> left.tryFail(new UnavailableException("the reader could not leave its group within "
+                        + LEAVE_TIMEOUT.toSeconds() + " s; the events since its last commit may be delivered again")));
+        session.get()
+                .map(GroupSubscription::left)
+                .orElseGet(Future::succeededFuture)
+                .onSuccess(left::tryComplete);
+        return left.future().onComplete(result -> timer.cancel());
     }
 
     /** The result succeeds once no call is in progress. It does not depend on the handler's context. */
