@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.platform.LogLimiter;
+import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -10,6 +13,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FatalErrorHandler {
     private static final Logger LOG = LoggerFactory.getLogger(FatalErrorHandler.class);
+    private static final LogLimiter BUS_LOG = new LogLimiter(LOG, 1);
 
     /** Exit code after a fatal error ({@code EX_SOFTWARE} in sysexits.h). */
     static final int EXIT_CODE = 70;
@@ -26,6 +30,26 @@ public final class FatalErrorHandler {
             }
         }
         LOG.error("Uncaught exception in {}", source, cause);
+    }
+
+    /** Handles an uncaught throwable of a clustered Vert.x instance, for which a lost peer is not an error. */
+    public static void handleClustered(Throwable cause) {
+        if (resemblesFailedBusWrite(cause)) {
+            BUS_LOG.warn("Vert.x reported \"{}\", as it does when an event bus connection breaks", cause.toString());
+            LOG.debug("Uncaught exception in an event loop", cause);
+        } else {
+            handle("an event loop", cause);
+        }
+    }
+
+    /** The exception has no other distinguishing feature; see findings/vertx-bus-failed-write.sh. */
+    static boolean resemblesFailedBusWrite(Throwable cause) {
+        return cause instanceof IllegalStateException
+                && Stream.of(cause.getStackTrace())
+                        .limit(2)
+                        .map(frame -> frame.getClassName() + "." + frame.getMethodName())
+                        .toList()
+                        .equals(List.of("io.vertx.core.Promise.fail", "io.vertx.core.Promise.complete"));
     }
 
     /** Halts the process after a failure that requires a restart. */

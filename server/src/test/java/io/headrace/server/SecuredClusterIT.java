@@ -133,7 +133,8 @@ final class SecuredClusterIT {
                         .content()
                         .doesNotContain(Files.readString(data.resolve("security/admin-password"))
                                 .strip());
-                assertThat(Files.readAllLines(data.resolve(log + ".log")))
+                // Each entry includes its stack trace.
+                assertThat(Files.readString(data.resolve(log + ".log")).split("\n(?=\\d{4}-)", -1))
                         .filteredOn(line -> line.contains("ERROR"))
                         .allMatch(EXPECTED_LIBRARY_ERRORS.asPredicate());
             }

@@ -405,7 +405,7 @@ public final class ClusterNode {
                                 applications.map(ApplicationBus::directory)),
                         STARTUP_TIMEOUT),
                 j -> Await.stopped("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
-        joined.vertx().exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
+        joined.vertx().exceptionHandler(FatalErrorHandler::handleClustered);
         return joined;
     }
 
