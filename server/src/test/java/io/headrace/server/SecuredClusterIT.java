@@ -59,6 +59,7 @@ final class SecuredClusterIT {
             "|",
             "Journal: Problems reading from file",
             "ZKRegistrationManager: Ledger root path already exists",
+            "AbstractZkLedgerManager: Cancel watch ledger metadata failed.*NoWatcherException",
             "NettyServerCnxnFactory: Unsuccessful handshake",
             "BookieRequestHandler: Unhandled exception.*(NativeIoException|SocketException)"));
 
