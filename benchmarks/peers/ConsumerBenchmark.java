@@ -123,7 +123,7 @@ public final class ConsumerBenchmark {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            secondsUntil(() -> group.distribution().blockingGet().segments().getOrDefault("victim", 0) == 4);
+            secondsUntil(() -> group.describe().blockingGet().members().stream().anyMatch(member -> member.name().equals("victim") && member.offsets().size() == 4));
             Set<String> read = ConcurrentHashMap.newKeySet();
             EventConsumer reading = reader(group, "survivor")
                     .handle(event -> Completable.fromAction(() -> read.add(event.pointer().segment())));

@@ -57,6 +57,13 @@ groups:
           severity: critical
         annotations:
           summary: 'A reader group has readers but has not advanced for 5 minutes; see headrace reader-group describe'
+      - alert: HeadraceDeadLettersPending
+        expr: 'headrace_dead_letters_pending > 0'
+        for: 0m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Consumers could not process some events; see headrace dead-letter list {{ $labels.stream }}'
       - alert: HeadraceDiskSpaceLow
         expr: 'headrace_log_disk_free_bytes < 2e9'
         for: 5m

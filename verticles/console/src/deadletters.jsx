@@ -2,7 +2,7 @@
 
 // Lists and replays the pending dead letters of a stream.
 
-import { Commands, Empty, Field, Form, Loader, Table } from './components.jsx'
+import { Commands, Empty, Field, Form, Link, Loader, Table } from './components.jsx'
 import { usePolling } from './polling.js'
 import { get, post, streamPath } from './server.js'
 import { formatTime, plural } from './units.js'
@@ -13,7 +13,7 @@ const shorten = (text = '') => (text.length > MAX_CHARACTERS ? `${text.slice(0, 
 
 const header = (event, name) => event.headers?.findLast(one => one.name === `headrace.dead-letter.${name}`)?.text
 
-function row(event) {
+function row(event, resolve) {
   const time = Date.parse(header(event, 'time'))
   const value = event.tombstone ? 'tombstone' : (event.text ?? 'binary data')
   return {
@@ -27,15 +27,41 @@ function row(event) {
         value,
         header(event, 'attempts'),
         header(event, 'error') ?? 'not a dead letter'
-      ].map(shorten)
+      ].map(shorten),
+      <>
+        <Form button="Retry" action={() => resolve('replay', event)} />
+        <Form
+          button="Discard"
+          isCritical
+          confirmation="Discard this dead letter?"
+          action={() => resolve('discard', event)}
+        />
+      </>
     ]
   }
+}
+
+/** A list item for a group's page. It is omitted if there are no letters, or if the user may not read them. */
+export function PendingDeadLetters({ stream }) {
+  const result = usePolling(() => get(`${streamPath(...stream.split('/'))}/dead-letters`), [stream], 10_000)
+  return (
+    result.value?.events.length > 0 && (
+      <li>
+        <strong>Dead letters are pending in {stream}.</strong>{' '}
+        <Link to={['streams', ...stream.split('/'), 'dead-letters']}>Show them</Link>
+      </li>
+    )
+  )
 }
 
 export function DeadLetters({ scope, name }) {
   const path = `${streamPath(scope, name)}/dead-letters`
   const full = `${scope}/${name}`
   const result = usePolling(() => get(path), [full], 10_000)
+  const resolve = async (action, event) => {
+    await post(`${path}/${action}`, { letter: event.pointer })
+    result.refresh()
+  }
   const replay = async ({ to, invalid }) => {
     try {
       const { replayed, skipped, isComplete } = await post(`${path}/replay`, {
@@ -60,22 +86,22 @@ export function DeadLetters({ scope, name }) {
               <>
                 <Table
                   caption="Pending dead letters"
-                  headings={['failed at', 'origin', 'group', 'key', 'value', '#attempts', 'error']}
-                  rows={events.map(row)}
+                  headings={['failed at', 'origin', 'group', 'key', 'value', '#attempts', 'error', 'actions']}
+                  rows={events.map(event => row(event, resolve))}
                 />
                 <p class="quiet">Shows up to 100 events that have not been replayed.</p>
               </>
             )}
             <Form
               button="Replay dead letters"
-              confirmation={`Replay the dead letters in ${full}? Every reader group of the target streams will read them.`}
+              confirmation={`Replay the dead letters in ${full}? Consumers will process them again.`}
               action={replay}
             >
               <Field
                 label="Write to"
                 name="to"
                 placeholder="SCOPE/STREAM"
-                hint="Leave empty to write each event to its origin."
+                hint="Leave empty to return each event to the group that failed."
               />
               <Field label="At other events" name="invalid">
                 <option value="stop">stop</option>

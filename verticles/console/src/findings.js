@@ -106,7 +106,15 @@ function checkCluster(nodes, bad) {
 }
 
 /** Reports problems and warnings based on recent metrics. */
-function checkHistory({ series, lags }, bad, note) {
+function checkHistory({ series, lags, deadLetters = {} }, bad, note) {
+  Object.keys(deadLetters)
+    .filter(stream => deadLetters[stream] > 0)
+    .slice(0, MAX_NAMES)
+    .forEach(stream =>
+      note(`Stream ${stream} has pending dead letters.`, 'Fix the cause and replay them, or discard them.', {
+        to: ['streams', ...stream.split('/'), 'dead-letters']
+      })
+    )
   const stalled = lags.filter(group => group.stalledSeconds >= STALLED_SECONDS)
   stalled
     .slice(0, MAX_NAMES)

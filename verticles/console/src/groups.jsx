@@ -7,6 +7,7 @@ import { go } from './address.js'
 import { usePolling, usePlan } from './polling.js'
 import { short } from './changes.js'
 import { Chart } from './chart.jsx'
+import { PendingDeadLetters } from './deadletters.jsx'
 import { STALLED_SECONDS } from './findings.js'
 import { useHistory } from './history.js'
 import {
@@ -369,6 +370,7 @@ export function Group({ scope, name, me }) {
                   </li>
                 )}
                 {stalledSeconds >= STALLED_SECONDS && <Stalled group={group} duration={stalledSeconds} />}
+                {group.deadLetterStream && <PendingDeadLetters stream={group.deadLetterStream} />}
                 {waiting.map(one => (
                   <li key={one.checkpoint}>
                     <strong>A checkpoint is waiting for {one.waitingFor.join(', ')}.</strong> Until{' '}

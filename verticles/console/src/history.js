@@ -11,7 +11,7 @@ const join = (before, next, from) => [...before.slice(from), ...next]
 /** Appends new data points and drops the oldest. */
 function appendHistory(before, next) {
   if (!before || next.times.length === 0) {
-    return before ? { ...before, lags: next.lags, mirrored: next.mirrored } : next
+    return before ? { ...before, lags: next.lags, deadLetters: next.deadLetters, mirrored: next.mirrored } : next
   }
   const from = Math.max(0, before.times.length + next.times.length - POINTS)
   const gap = before.times.map(() => null)
@@ -65,6 +65,7 @@ function mergeHistories([own, ...others]) {
     series,
     groups: [...own.groups, ...groups].sort((one, other) => other.unreadBytes.at(-1) - one.unreadBytes.at(-1)),
     lags: [...own.lags, ...others.flatMap(other => other.lags)],
+    deadLetters: Object.assign({}, own.deadLetters, ...others.map(other => other.deadLetters)),
     mirrored: [...own.mirrored, ...others.flatMap(other => other.mirrored)]
   }
 }

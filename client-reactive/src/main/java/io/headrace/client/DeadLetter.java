@@ -22,6 +22,21 @@ public record DeadLetter(EventPointer origin, String group, int attempts, String
     /** The prefix of all header names that describe a dead letter. */
     public static final String HEADER_PREFIX = "headrace.dead-letter.";
 
+    /**
+     * The header that marks a replayed event. Its text is the event's stream and the group that failed, separated by a
+     * space. The stream makes the header ineffective in copies of the event.
+     */
+    public static final String REPLAY_HEADER = HEADER_PREFIX + "replay";
+
+    /** Returns the group, as {@code scope/name}, for which an event was replayed. Other groups skip the event. */
+    public static Optional<String> replayedFor(Event<?> event) {
+        return event.header(REPLAY_HEADER)
+                .filter(header -> !header.isNull())
+                .map(header -> header.text().split(" ", 2))
+                .filter(parts -> parts.length == 2 && event.pointer().segment().startsWith(parts[0] + '/'))
+                .map(parts -> parts[1]);
+    }
+
     /** Returns the description stored in an event, or empty if the event is not a well-formed dead letter. */
     public static Optional<DeadLetter> of(Event<?> event) {
         try {

@@ -11,6 +11,7 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * Lists and replays the {@link DeadLetter}s in a stream. Thread-safe.
@@ -29,7 +30,7 @@ public final class DeadLetterStream {
      * The outcome of a replay.
      *
      * @param replayed the number of letters written
-     * @param skipped the number of events passed over; see {@link ReplayOptions#skipInvalid}
+     * @param skipped the number of repeated letters and other events passed over; see {@link ReplayOptions#skipInvalid}
      * @param isComplete false if the replay stopped at {@link ReplayOptions#limit}, so that more may be pending
      */
     public record ReplayResult(long replayed, long skipped, boolean isComplete) {}
@@ -63,14 +64,26 @@ public final class DeadLetterStream {
                 options.withSkipTruncated(true),
                 ReadFrom.earliest(),
                 null);
-        return progressGroup()
-                .flatMapPublisher(group -> group.configuration()
-                        .toMaybe()
-                        .onErrorComplete(cause -> cause instanceof NotFoundException)
-                        .isEmpty()
-                        .flatMapPublisher(isNew -> isNew ? reader.ranges() : pendingRanges(group, reader)))
-                .filter(range -> range.length() > 0)
-                .concatMap(reader::events, 1);
+        return progressGroup().flatMapPublisher(group -> group.configuration()
+                .toMaybe()
+                .onErrorComplete(cause -> cause instanceof NotFoundException)
+                .isEmpty()
+                .flatMapPublisher(isNew -> isNew
+                        ? read(reader, reader.ranges())
+                        : unresolved(group, read(reader, pendingRanges(group, reader)))));
+    }
+
+    private static Flowable<Event<byte[]>> read(EventReader<byte[]> reader, Flowable<SegmentRange> ranges) {
+        return ranges.filter(range -> range.length() > 0).concatMap(reader::events, 1);
+    }
+
+    private Flowable<Event<byte[]>> unresolved(ReaderGroup group, Flowable<Event<byte[]>> letters) {
+        ResolvedLetterStore resolved = new ResolvedLetterStore(resources, group);
+        return letters.concatMapMaybe(
+                letter -> resolved.contains(letter.pointer())
+                        .filter(isResolved -> !isResolved)
+                        .map(isResolved -> letter),
+                1);
     }
 
     private Flowable<SegmentRange> pendingRanges(ReaderGroup group, EventReader<byte[]> reader) {
@@ -84,7 +97,8 @@ public final class DeadLetterStream {
     /**
      * Writes the pending letters back to their origin streams, one at a time and in key order, up to this stream's tail at
      * the time of subscription. A letter keeps its value and key. If the target stores records, it also keeps its timestamp
-     * and original headers. Each letter is written once, unless a crash, an outage or a cancellation interrupts the replay,
+     * and original headers, and {@linkplain DeadLetter#replayedFor only its group receives it}. Letters with the same origin and
+     * group are merged. Each letter is written once, unless a crash, an outage or a cancellation interrupts the replay,
      * which may repeat the letters of the last second.
      *
      * <p>Fails with {@link ProcessingException} at an event that is not a dead letter or cannot be written, and with
@@ -92,6 +106,44 @@ public final class DeadLetterStream {
      * the first event that was not written.
      */
     public Single<ReplayResult> replay(ReplayOptions options) {
+        return withReplayer(options, replayer -> withGroup(group -> replay(group, replayer)));
+    }
+
+    /**
+     * Like {@link #replay(ReplayOptions)}, for one letter. Fails with {@link NotFoundException} unless it is pending. A
+     * concurrent replay may repeat it.
+     *
+     * @param letter the pointer of an event from {@link #pending()}
+     */
+    public Single<ReplayResult> replay(EventPointer letter, ReplayOptions options) {
+        return withReplayer(options, replayer -> resolve(letter, replayer::replay));
+    }
+
+    /**
+     * Excludes a letter from listings and replays. It stays in the stream. Fails with {@link NotFoundException} unless it is
+     * pending.
+     *
+     * @param letter the pointer of an event from {@link #pending()}
+     */
+    public Completable discard(EventPointer letter) {
+        return resolve(letter, event -> Completable.complete());
+    }
+
+    private Completable resolve(EventPointer letter, Function<Event<byte[]>, Completable> action) {
+        return pending()
+                .filter(event -> event.pointer().equals(letter))
+                .firstElement()
+                .switchIfEmpty(Single.error(
+                        () -> new NotFoundException("event " + letter + " is not a pending dead letter of " + stream)))
+                .flatMapCompletable(event -> withGroup(
+                        group -> action.apply(event).andThen(new ResolvedLetterStore(resources, group).add(letter))));
+    }
+
+    private Completable withGroup(Function<ReaderGroup, Completable> action) {
+        return progressGroup().flatMapCompletable(group -> createIfAbsent(group).andThen(action.apply(group)));
+    }
+
+    private Single<ReplayResult> withReplayer(ReplayOptions options, Function<DeadLetterReplayer, Completable> action) {
         if (options.target().filter(stream::equals).isPresent()) {
             return Single.error(new IllegalArgumentException(
                     "cannot replay dead letters into their own stream " + stream + "; choose another target"));
@@ -101,9 +153,7 @@ public final class DeadLetterStream {
                 .orElse(Completable.complete());
         return targetExists.andThen(Single.using(
                 () -> new DeadLetterReplayer(resources, stream, options),
-                replayer -> progressGroup()
-                        .flatMapCompletable(group -> createIfAbsent(group).andThen(replay(group, replayer)))
-                        .toSingle(replayer::result),
+                replayer -> action.apply(replayer).toSingle(replayer::result),
                 DeadLetterReplayer::close));
     }
 
@@ -114,12 +164,13 @@ public final class DeadLetterStream {
                 .with(ReaderOptions.defaults().withSkipTruncated(true))
                 // The replayer is sequential, and must leave no gaps.
                 .with(ConsumerOptions.defaults().withKeyOrder(false));
-        return endCut(group)
-                .flatMapCompletable(end -> administration.tail(stream).flatMapCompletable(tail -> replayer.replay(
-                                reader.deliveries())
-                        .andThen(Completable.defer(() -> tail.equals(end) || replayer.isAtLimit()
+        Completable replayRange = replayer.replay(reader.deliveries(), new ResolvedLetterStore(resources, group));
+        return endCut(group).flatMapCompletable(end -> administration
+                .tail(stream)
+                .flatMapCompletable(
+                        tail -> replayRange.andThen(Completable.defer(() -> tail.equals(end) || replayer.isAtLimit()
                                 ? Completable.complete()
-                                : advance(group, end, tail).andThen(replayer.replay(reader.deliveries()))))));
+                                : advance(group, end, tail).andThen(replayRange)))));
     }
 
     private Single<ReaderGroup> progressGroup() {

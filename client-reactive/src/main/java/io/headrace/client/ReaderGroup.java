@@ -1,22 +1,22 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupView;
 import io.headrace.client.internal.group.ReaderGroupAdmin;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.UUID;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -24,55 +24,6 @@ import java.util.function.Supplier;
  * the Pravega client can join the same group. Thread-safe.
  */
 public final class ReaderGroup {
-
-    /**
-     * The distribution of segments among readers.
-     *
-     * @param segments the segment count, keyed by reader name
-     * @param unassigned the number of unassigned segments
-     */
-    public record Distribution(SortedMap<String, Integer> segments, int unassigned) {}
-
-    /**
-     * A checkpoint in progress.
-     *
-     * @param name the checkpoint name
-     * @param waitingFor the readers that have not yet passed the checkpoint
-     */
-    public record PendingCheckpoint(String name, SortedSet<String> waitingFor) {}
-
-    /**
-     * A member of the group.
-     *
-     * @param name the reader name
-     * @param session empty for a reader that sends no heartbeats, such as the Pravega client's
-     * @param offsets the byte offsets at which other members would resume, keyed by qualified segment name; -1 denotes
-     *     the end of a segment
-     */
-    public record Member(String name, Optional<Session> session, SortedMap<String, Long> offsets) {}
-
-    /**
-     * The session of a member.
-     *
-     * @param timeout the member's {@link ConsumerOptions#sessionTimeout}
-     * @param lastHeartbeat the time of the last heartbeat, on the member's clock; empty while the group contains
-     *     Pravega readers that have not read any event
-     */
-    public record Session(Duration timeout, Optional<Instant> lastHeartbeat) {}
-
-    /**
-     * The state of the group at one point in time.
-     *
-     * @param id distinguishes the group from a deleted group of the same name
-     * @param revision increases with every change to the group; comparable only between snapshots with the same ID
-     * @param assignments the qualified names of the assigned segments, keyed by reader name
-     * @param lastCheckpoint the cuts of the last completed checkpoint, keyed by {@code scope/stream}; empty if none exists
-     */
-    public record Snapshot(
-            UUID id,
-            long revision,
-            SortedMap<String, SortedSet<String>> assignments,
-            SortedMap<String, StreamCut> lastCheckpoint) {}
 
     private final Supplier<LoopResources> resources;
     private final LoopResources loopResources;
@@ -125,12 +76,20 @@ public final class ReaderGroup {
 
     /** Emits the names of the current members. */
     public Single<SortedSet<String>> readers() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::readers));
+        return describe().map(group -> new TreeSet<>(group.assignments().keySet()));
     }
 
-    /** Emits the current members with their sessions and committed offsets, ordered by name. */
-    public Single<List<Member>> members() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::members));
+    /** Emits the group's members, positions and checkpoints. Fails with {@link NotFoundException} if it does not exist. */
+    public Single<ReaderGroupDescription> describe() {
+        return loopResources.loop().single(control::describe);
+    }
+
+    /**
+     * Emits the group's current description, and another after each change, without polling. Changes in quick succession or
+     * without demand are merged. Fails with {@link NotFoundException} once the group has been deleted.
+     */
+    public Flowable<ReaderGroupDescription> changes() {
+        return control.changes();
     }
 
     /**
@@ -140,26 +99,6 @@ public final class ReaderGroup {
      */
     public Single<SortedSet<String>> removeExpiredReaders() {
         return loopResources.loop().single(control::removeExpired);
-    }
-
-    /** Emits the number of segments assigned to each reader. */
-    public Single<Distribution> distribution() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::distribution));
-    }
-
-    /** Emits the qualified names of the assigned segments, keyed by reader name. */
-    public Single<SortedMap<String, SortedSet<String>>> assignments() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::assignments));
-    }
-
-    /** Emits the current state of the group. Fails with {@link NotFoundException} if the group does not exist. */
-    public Single<Snapshot> snapshot() {
-        return loopResources.loop().single(control::snapshot);
-    }
-
-    /** Emits the checkpoints in progress, oldest first. */
-    public Single<List<PendingCheckpoint>> pendingCheckpoints() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::pendingCheckpoints));
     }
 
     /**
@@ -206,25 +145,7 @@ public final class ReaderGroup {
     }
 
     /**
-     * Emits the last reported reader positions, keyed by {@code scope/stream}, without contacting the readers. For
-     * unassigned segments, the cut holds the offset at which the next reader will start. Fully read streams are
-     * omitted.
-     */
-    public Single<SortedMap<String, StreamCut>> lastKnownCuts() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::lastRead));
-    }
-
-    /**
-     * Emits the positions from which the group would resume if all readers failed now, keyed by {@code scope/stream}.
-     * These are the offsets of the last commit or checkpoint, or later offsets at which a reader started or left. Resetting to
-     * these cuts loses no events but may redeliver some.
-     */
-    public Single<SortedMap<String, StreamCut>> confirmedCuts() {
-        return loopResources.loop().single(() -> control.state().map(GroupView::confirmed));
-    }
-
-    /**
-     * Emits the lag between {@link #lastKnownCuts} and the tail of each stream, keyed by {@code scope/stream}. Deleted
+     * Emits the lag between the last reported positions and the tail of each stream, keyed by {@code scope/stream}. Deleted
      * data is reported in {@link StreamLag#deleted} instead of causing an error.
      */
     public Single<SortedMap<String, StreamLag>> lag() {

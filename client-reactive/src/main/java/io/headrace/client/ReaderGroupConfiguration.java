@@ -14,8 +14,9 @@ import java.util.TreeMap;
  * @param streams the streams to read and their bounds, keyed by {@code scope/stream}; must not be empty
  * @param checkpointInterval the interval between automatic checkpoints, or zero to disable them. Readers of the
  *     Pravega client and {@link GroupReader#eventsAndCheckpoints} hand over segments and move on to successors only at
- *     checkpoints, so an application that uses them without automatic checkpoints must take its own.
- * @param refreshInterval the longest interval at which readers fetch the group state, at least 1 ms
+ *     checkpoints, so an application that uses them without automatic checkpoints must take its own. A group without
+ *     Pravega readers skips them while it does not advance.
+ * @param refreshInterval how often readers of the Pravega client fetch the group state, at least 1 ms
  * @param maxCheckpoints the maximum number of concurrent checkpoints, at least 1
  * @param retention how the group protects unread data from truncation
  */

@@ -22,6 +22,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.testkit.process.RestartableServer;
 import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.tier.TestTier;
@@ -166,11 +167,13 @@ final class KilledConsumerIT {
 
     /** Waits until the consumer's offsets change, so that the next fault interrupts real work. */
     private static void awaitCommit(ReaderGroup group, Consumer consumer) {
-        Single<List<Map<String, Long>>> offsets = group.members().map(members -> members.stream()
-                .filter(member ->
-                        member.name().equals(consumer.name) && !member.offsets().isEmpty())
-                .<Map<String, Long>>map(ReaderGroup.Member::offsets)
-                .toList());
+        Single<List<Map<String, Long>>> offsets = group.describe()
+                .map(ReaderGroupDescription::members)
+                .map(members -> members.stream()
+                        .filter(member -> member.name().equals(consumer.name)
+                                && !member.offsets().isEmpty())
+                        .<Map<String, Long>>map(ReaderGroupDescription.Member::offsets)
+                        .toList());
         List<Map<String, Long>> before = await(offsets, current -> !current.isEmpty() || !consumer.process.isAlive());
         await(offsets, current -> (!current.isEmpty() && !current.equals(before)) || !consumer.process.isAlive());
         assertThat(consumer.process.isAlive())

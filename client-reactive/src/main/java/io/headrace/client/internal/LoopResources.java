@@ -5,6 +5,7 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.group.GroupReplica;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.client.internal.wire.StoreConnectionPool;
@@ -33,6 +34,7 @@ import java.util.function.Supplier;
  *
  * @param streams the controller calls used by writers and readers
  * @param producers callbacks that fence this loop's numbered writers, keyed by stream and producer name
+ * @param groupReplicas the replicas that this loop's group members and watchers share, by group
  * @param groupMembers callbacks that make a group member leave and complete when it has, keyed by group and reader name;
  *     shared by all of a client's loops
  */
@@ -42,6 +44,7 @@ public record LoopResources(
         StoreConnectionPool stores,
         ClientOptions options,
         Map<Map.Entry<StreamName, String>, Runnable> producers,
+        Map<StreamName, GroupReplica> groupReplicas,
         ConcurrentMap<String, Supplier<Future<Void>>> groupMembers) {
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
@@ -131,6 +134,7 @@ public record LoopResources(
                         options.credentials().isPresent()
                                 || options.certificate().isPresent()),
                 options,
+                new HashMap<>(),
                 new HashMap<>(),
                 groupMembers);
     }

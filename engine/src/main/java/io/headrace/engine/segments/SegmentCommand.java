@@ -167,6 +167,15 @@ public sealed interface SegmentCommand {
 
     record GetAttribute(String segment, UUID attribute) implements Query {}
 
+    /**
+     * Renews the lease of a reader group session, without logging. Reply: {@link SegmentReply.Attribute} with the segment's
+     * length, or with {@link #NO_VALUE} if the partition has too many leases.
+     */
+    record RenewSession(String segment, long session, int timeoutMillis) implements Query {}
+
+    /** Reply: {@link SegmentReply.Attribute} with the milliseconds until a session's lease expires, or 0 if it has. */
+    record GetSessionLease(String segment, long session, int timeoutMillis) implements Query {}
+
     /** Compares and sets an attribute. {@link #NO_VALUE} means "absent" for both the new and the expected value. */
     record UpdateAttribute(String segment, UUID attribute, long value, long expected) implements SegmentCommand {}
 

@@ -49,6 +49,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private final SegmentAppendHandler appends;
     private final TableSegmentHandler tables;
     private final MirroredSegmentHandler mirrored;
+    private final SessionLeaseTable sessions = new SessionLeaseTable();
 
     /** Creates a state machine without load reporting or long-term storage. */
     public SegmentsMachine(ByteBufAllocator allocator) {
@@ -130,6 +131,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         registerQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);
         registerQuery(SegmentCommand.GetTimeOfOffset.class, Kind.BYTES, SegmentQueries::timeOfOffset);
         registerQuery(SegmentCommand.GetEventBoundary.class, Kind.BYTES, SegmentQueries::eventBoundary);
+        registerQuery(SegmentCommand.RenewSession.class, Kind.BYTES, sessions::execute);
+        register(SegmentCommand.GetSessionLease.class, Kind.BYTES, sessions::query);
         registerMutation(SegmentCommand.UpdatePolicy.class, Kind.BYTES, this::updatePolicy);
 
         register(SegmentCommand.TableOperation.class, Kind.TABLE, tables::execute);
@@ -539,6 +542,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     @Override
     public void tick(Turn<SegmentCommand, SegmentReply> turn) {
         state.trim(EVICTION_CHECKS_PER_TICK, turn.committedFrame());
+        sessions.tick(turn.now());
         if (loads.tick(turn)) {
             scanSegments(SegmentRows.MEASURED, turn);
         }

@@ -148,14 +148,19 @@ final class ReaderGroupLifecycle implements Workflow {
 
     void list(StreamCommand.ListReaderGroups command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         List<String> names = new ArrayList<>();
-        int count = 0;
-        for (ScopeData scope : c.state().scopes.values()) {
-            count += scope.groups.size();
-            scope.groups.keySet().stream()
+        int slash = command.after().indexOf('/');
+        String firstScope = command.after().substring(0, Math.max(0, slash));
+        for (ScopeData scope : c.state().scopes.tailMap(firstScope).values()) {
+            String after =
+                    scope.row.scope().equals(firstScope) ? command.after().substring(slash + 1) : "";
+            scope.groups.tailMap(after, false).keySet().stream()
                     .limit(command.limit() - names.size())
                     .forEach(group -> names.add(scope.row.scope() + "/" + group));
+            if (names.size() == command.limit()) {
+                break;
+            }
         }
-        c.reply(replyTo, new ReaderGroupNames(names, count));
+        c.reply(replyTo, new ReaderGroupNames(names));
     }
 
     void update(StreamCommand.UpdateReaderGroup command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {

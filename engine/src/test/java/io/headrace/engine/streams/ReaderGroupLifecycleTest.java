@@ -82,8 +82,10 @@ class ReaderGroupLifecycleTest {
                 rig.execute(new StreamCommand.CreateReaderGroup(scope, group, configuration(0, S)));
             }
         }
-        assertThat(rig.execute(new StreamCommand.ListReaderGroups(3)))
-                .isEqualTo(new StreamReply.ReaderGroupNames(List.of("r/g", "r/h", "s/g"), 4));
+        assertThat(rig.execute(new StreamCommand.ListReaderGroups("", 3)))
+                .isEqualTo(new StreamReply.ReaderGroupNames(List.of("r/g", "r/h", "s/g")));
+        assertThat(rig.execute(new StreamCommand.ListReaderGroups("r/g", 4)))
+                .isEqualTo(new StreamReply.ReaderGroupNames(List.of("r/h", "s/g", "s/h")));
     }
 
     @Test

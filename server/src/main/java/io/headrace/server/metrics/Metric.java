@@ -43,13 +43,15 @@ public enum Metric {
 
     READER_GROUPS(Type.GAUGE, "Reader groups in the scopes served by this node"),
     READER_GROUP_UNREAD_BYTES(
-            Type.GAUGE, "Unread bytes of a reader group; reported for the first 100 groups per node", "group"),
+            Type.GAUGE, "Unread bytes of a reader group; reported for the 100 worst groups per node", "group"),
 
     READER_GROUP_LAG_SECONDS(Type.GAUGE, "Age of the oldest unread event of a reader group; 0 if caught up", "group"),
     READER_GROUP_STALLED_SECONDS(
             Type.GAUGE,
             "Longest time for which a reader group with readers has not advanced in a segment with unread data",
             "group"),
+    DEAD_LETTERS_PENDING(
+            Type.GAUGE, "Dead letters that have not been replayed or discarded, counted up to 100", "stream"),
 
     MIRROR_LAG_BYTES(Type.GAUGE, "Bytes not yet copied to a mirrored stream, as reported by its mirror", "stream"),
     MIRROR_LAG_SECONDS(Type.GAUGE, "Time since a mirrored stream was last in sync; 0 if in sync", "stream"),

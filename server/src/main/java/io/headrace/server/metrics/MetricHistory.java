@@ -54,6 +54,7 @@ public final class MetricHistory {
 
     private final Metrics metrics;
     private volatile List<Point> points = List.of();
+    private volatile Map<String, Double> deadLetters = Map.of();
 
     public MetricHistory(Metrics metrics) {
         this.metrics = metrics;
@@ -67,7 +68,9 @@ public final class MetricHistory {
         List<Point> previous = points;
         Point last = previous.isEmpty() ? null : previous.get(previous.size() - 1);
         List<Point> next = new ArrayList<>(previous.size() == MAX_POINTS ? previous.subList(1, MAX_POINTS) : previous);
-        next.add(point(nowMillis, metrics.samples(), last));
+        MetricSamples samples = metrics.samples();
+        next.add(point(nowMillis, samples, last));
+        deadLetters = samples.byLabel(Metric.DEAD_LETTERS_PENDING);
         points = next;
     }
 
@@ -187,6 +190,7 @@ public final class MetricHistory {
                 .put("series", series)
                 .put("groups", groups)
                 .put("lags", lags)
+                .put("deadLetters", new JsonObject(new TreeMap<>(deadLetters)))
                 .put("mirrored", mirrored);
     }
 

@@ -55,6 +55,7 @@ import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusteredVertx;
+import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.control.ControlVerticle;
@@ -219,6 +220,8 @@ public final class ClusterNode {
         WireNode wire = listeners.createWireNode(all.segments);
         wire.setTransitPolicy(
                 new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
+        wire.setSessionRenewalCondition(
+                () -> registry.isConnected() && all.state.view().featureLevel().supports(FeatureLevel.SESSION_LEASES));
         vertx.setPeriodic(
                 BACKPRESSURE_CHECK_MILLIS,
                 id -> wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace)));
@@ -340,7 +343,7 @@ public final class ClusterNode {
                         ? listeners.startInternalController(vertx, all.streams, all.segments, all.state)
                         : listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
         if (controllerPort != 0) {
-            listeners.monitorReaderGroups(all.streams, client, metrics.metrics());
+            listeners.superviseReaderGroups(vertx, all.streams, client, metrics.metrics());
         }
         if (!isGateway) {
             return router -> {};

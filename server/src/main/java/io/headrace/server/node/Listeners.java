@@ -20,9 +20,9 @@ import io.headrace.server.debug.DebugRoutes;
 import io.headrace.server.health.HealthServer;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.Metrics;
+import io.headrace.server.monitor.GroupSupervisor;
 import io.headrace.server.monitor.HistoryRoute;
 import io.headrace.server.monitor.HttpCounters;
-import io.headrace.server.monitor.ReaderGroupLagMonitor;
 import io.headrace.server.ports.ConnectionLimits;
 import io.headrace.server.ports.HostHeaderValidator;
 import io.headrace.server.ports.ListenerConfig;
@@ -213,7 +213,7 @@ public final class Listeners {
     }
 
     /**
-     * Creates the internal client used by {@link #gatewayRoutes} and {@link #monitorReaderGroups}, and starts the audit writer on
+     * Creates the internal client used by {@link #gatewayRoutes} and {@link #superviseReaderGroups}, and starts the audit writer on
      * it.
      */
     HeadraceClient createInternalClient(URI controller) {
@@ -236,14 +236,14 @@ public final class Listeners {
         return client;
     }
 
-    /** Starts monitoring reader group lag for the scopes that this node serves. */
-    void monitorReaderGroups(
-            PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client, Metrics metrics) {
-        ReaderGroupLagMonitor lags = started.add(
-                "reader group lag monitor",
-                new ReaderGroupLagMonitor(streams, client, settings.timing()),
-                ReaderGroupLagMonitor::close);
-        metrics.add(lags::addTo);
+    /** Starts supervising the reader groups in the scopes that this node serves. */
+    void superviseReaderGroups(
+            Vertx vertx, PartitionRouter<StreamCommand, StreamReply> streams, HeadraceClient client, Metrics metrics) {
+        GroupSupervisor supervisor = started.add(
+                "reader group supervisor",
+                new GroupSupervisor(streams, client, vertx.eventBus(), settings.timing()),
+                GroupSupervisor::close);
+        metrics.add(supervisor::addTo);
     }
 
     /**

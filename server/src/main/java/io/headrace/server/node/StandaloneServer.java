@@ -172,7 +172,7 @@ public final class StandaloneServer {
                 partitions.streamsNames());
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()));
-        listeners.monitorReaderGroups(streams, client, metrics.metrics());
+        listeners.superviseReaderGroups(vertx, streams, client, metrics.metrics());
         Listeners.Routes gateway = listeners.gatewayRoutes(client, streams);
         DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, health::reportedProblems);
         StorageCompactor compactor = started.add(

@@ -4,6 +4,7 @@ package io.headrace.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.DeadLetter;
+import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.Header;
@@ -42,13 +43,18 @@ final class DeadLetterCommandsTest extends CommandTest {
     }
 
     private void writeLetters(String origin, String... values) {
-        DeadLetter letter =
-                new DeadLetter(new EventPointer(origin + "/0.#epoch.0", 0, 9), scope + "/g", 3, "no\nstock", TIME);
+
         client.writer(StreamName.of(failed), Serializers.utf8())
                 .writeRecords(Flowable.fromArray(values).map(value -> StreamRecord.of(value)
                         .withKey("k")
                         .withTimestamp(TIME)
-                        .withHeaders(letter.headers())
+                        .withHeaders(new DeadLetter(
+                                        new EventPointer(origin + "/0.#epoch.0", value.charAt(0), 9),
+                                        scope + "/g",
+                                        3,
+                                        "no\nstock",
+                                        TIME)
+                                .headers())
                         .withHeader(TRACE)))
                 .blockingAwait();
     }
@@ -69,7 +75,7 @@ final class DeadLetterCommandsTest extends CommandTest {
     @Test
     void replaysEachLetterOnceWithItsMetadata() {
         writeLetters(orders, "1", "2", "3");
-        assertThat(ok("dead-letter list " + failed).out()).contains(orders + "/0.#epoch.0:0-9", "no stock");
+        assertThat(ok("dead-letter list " + failed).out()).contains(orders + "/0.#epoch.0:49-9", "no stock");
         assertThat(ok("dead-letter replay --limit 1 " + failed).out()).contains("replayed 1 event", "at the limit");
         ok("stream scale " + failed + " --segments 3");
         writeLetters(orders, "4");
@@ -81,7 +87,8 @@ final class DeadLetterCommandsTest extends CommandTest {
                 .allSatisfy(event -> {
                     assertThat(event.key()).contains("k");
                     assertThat(event.timestamp()).contains(TIME);
-                    assertThat(event.headers()).containsExactly(TRACE);
+                    assertThat(event.headers())
+                            .containsExactly(TRACE, Header.of(DeadLetter.REPLAY_HEADER, orders + " " + scope + "/g"));
                 })
                 .extracting(Event::value)
                 .containsExactly("1", "2", "3", "4");
@@ -126,5 +133,54 @@ final class DeadLetterCommandsTest extends CommandTest {
         writeLetters(orders, "2");
         ok("dead-letter replay " + failed);
         assertThat(read(orders)).extracting(Event::value).containsExactly("1", "2");
+    }
+
+    @Test
+    void replaysRepeatedLetterOnceAndOnlyToItsGroup() {
+        writeLetters(orders, "1", "2", "1");
+        assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 2 events", "skipped 1");
+        ok("stream seal " + orders);
+
+        assertThat(consume("g")).containsExactly("1", "2");
+        assertThat(consume("healthy")).isEmpty();
+    }
+
+    private List<String> consume(String group) {
+        ok("reader-group create " + scope + "/" + group + " " + orders);
+        return client.readerGroups(scope)
+                .group(group)
+                .reader("r", Serializers.utf8())
+                .deliveries()
+                .doOnNext(Delivery::ack)
+                .map(Delivery::value)
+                .toList()
+                .blockingGet();
+    }
+
+    @Test
+    void rejectsReplayThatOtherGroupsCannotSkip() {
+        String plain = createStream("plain", 1);
+        ok("reader-group create " + scope + "/healthy " + plain);
+        writeLetters(plain, "1");
+
+        assertThat(fails("dead-letter replay " + failed)).contains("/healthy would also receive it");
+        ok("dead-letter replay --to " + plain + " " + failed);
+
+        assertThat(read(plain)).hasSize(1);
+    }
+
+    @Test
+    void replaysAndDiscardsSingleLetters() {
+        writeLetters(orders, "1", "2", "3");
+        List<Event<String>> letters = read(failed);
+
+        ok("dead-letter replay --letter " + letters.get(2).pointer() + " " + failed);
+        ok("dead-letter discard " + failed + " " + letters.get(1).pointer());
+
+        assertThat(fails("dead-letter discard " + failed + " " + letters.get(2).pointer()))
+                .contains("not a pending dead letter");
+        assertThat(pending()).isOne();
+        ok("dead-letter replay " + failed);
+        assertThat(read(orders)).extracting(Event::value).containsExactly("3", "1");
     }
 }

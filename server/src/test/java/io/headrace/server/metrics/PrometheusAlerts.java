@@ -73,6 +73,12 @@ public final class PrometheusAlerts {
                     true,
                     "A reader group has readers but has not advanced for 5 minutes; see headrace reader-group describe"),
             new Rule(
+                    "HeadraceDeadLettersPending",
+                    value(Metric.DEAD_LETTERS_PENDING) + " > 0",
+                    "0m",
+                    false,
+                    "Consumers could not process some events; see headrace dead-letter list {{ $labels.stream }}"),
+            new Rule(
                     "HeadraceDiskSpaceLow",
                     value(Metric.LOG_DISK_FREE_BYTES) + " < 2e9",
                     "5m",

@@ -94,7 +94,7 @@ final class BridgeApi {
     /** Registers the consumers and timers, which Vert.x removes when the verticle is undeployed. */
     Future<?> listen() {
         context.owner().setPeriodic(PeerLimits.TICK_MILLIS, timer -> producers.tick());
-        context.owner().setPeriodic(BridgeNotifier.POLL_MILLIS, timer -> notifier.poll());
+        context.owner().setPeriodic(BridgeNotifier.TICK_MILLIS, timer -> notifier.tick());
         return Future.all(
                 register("headrace.append", this::append),
                 register("headrace.join", this::join),
@@ -105,6 +105,7 @@ final class BridgeApi {
     void close() {
         isClosed = true;
         List.copyOf(members).forEach(member -> member.remove(stoppedError()));
+        notifier.close();
         publisher.close();
         producers.close();
     }
@@ -255,6 +256,6 @@ final class BridgeApi {
                         .checkpoint(name)
                         .timeout(CHECKPOINT_TIMEOUT_SECONDS, TimeUnit.SECONDS, timedOut)
                         .map(done -> JsonObject.of(
-                                "op", "checkpoint", "name", name, "cuts", BridgeNotifier.toJson(done.cuts()))));
+                                "op", "checkpoint", "name", name, "cuts", StateNotification.cutsToJson(done.cuts()))));
     }
 }

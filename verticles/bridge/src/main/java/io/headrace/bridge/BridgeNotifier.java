@@ -5,16 +5,15 @@ import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.ReaderGroup;
-import io.headrace.client.StreamCut;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
-import io.headrace.formats.ReadPositionFormat;
+import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -30,14 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls watched streams and reader groups, and publishes their state when it changes. The event bus can lose messages, and
- * several bridges can watch the same subject, so each notification is a whole state with a version that all bridges agree
- * on. Confined to the bridge's event loop.
+ * Publishes the state of watched streams and reader groups when it changes. Groups are followed with a waiting read, and
+ * streams are polled. Confined to the bridge's event loop.
  */
 final class BridgeNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(BridgeNotifier.class);
 
-    static final long POLL_MILLIS = 1_000;
+    static final long TICK_MILLIS = 1_000;
+    private static final long MIN_GROUP_INTERVAL_MILLIS = 250;
 
     private static final int LEASE_SECONDS = 60;
     private static final int MAX_WATCHES = 256;
@@ -47,24 +46,17 @@ final class BridgeNotifier {
 
     private record Subject(boolean isGroup, StreamName name) {}
 
-    /** The version is separate from the state, because every heartbeat changes a group's version. */
-    private record Notification(String address, JsonObject state, long version) {
-        JsonObject toJson() {
-            return state.copy().put("version", version);
-        }
-    }
-
     private static final class Watch {
-        final Single<List<Notification>> query;
+        final Flowable<List<StateNotification>> states;
 
         /** The states that watchers have received, by address. */
         final Map<String, JsonObject> published = new HashMap<>();
 
         long expiryNanos;
-        boolean isPolling;
+        Disposable subscription = Disposable.disposed();
 
-        Watch(Single<List<Notification>> query) {
-            this.query = query;
+        Watch(Flowable<List<StateNotification>> states) {
+            this.states = states;
         }
     }
 
@@ -85,66 +77,57 @@ final class BridgeNotifier {
             throw ProblemException.badRequest("exactly one of stream and group must be specified");
         }
         Subject subject = new Subject(isGroup, isGroup ? request.group() : request.stream());
-        Single<List<Notification>> query = isGroup ? groupQuery(subject.name) : streamQuery(subject.name);
-        return RxFutureAdapter.toFuture(context, query).map(current -> {
+        Flowable<List<StateNotification>> states =
+                isGroup ? groupStates(subject.name) : streamQuery(subject.name).toFlowable();
+        return RxFutureAdapter.toFuture(context, states.firstOrError()).map(current -> {
             if (!watches.containsKey(subject) && watches.size() >= MAX_WATCHES) {
                 throw new ProblemException(429, "the bridge has reached its limit of " + MAX_WATCHES + " watches");
             }
-            Watch watch = watches.computeIfAbsent(subject, added -> new Watch(query));
+            Watch watch = watches.computeIfAbsent(subject, added -> new Watch(states));
             watch.expiryNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(LEASE_SECONDS);
             publishChanges(watch, current);
-            JsonArray states =
-                    new JsonArray(current.stream().map(Notification::toJson).toList());
-            return JsonObject.of("op", "watching", "lease", LEASE_SECONDS, "states", states);
+            JsonArray json = new JsonArray(
+                    current.stream().map(StateNotification::toJson).toList());
+            return JsonObject.of("op", "watching", "lease", LEASE_SECONDS, "states", json);
         });
     }
 
-    /** Must be called every {@link #POLL_MILLIS}. Watchers learn of a lasting failure when they renew. */
-    void poll() {
-        watches.values().removeIf(watch -> System.nanoTime() - watch.expiryNanos >= 0);
-        watches.forEach((subject, watch) -> {
-            if (!watch.isPolling) {
-                watch.isPolling = true;
-                RxFutureAdapter.toFuture(context, watch.query)
-                        .onComplete(done -> watch.isPolling = false)
-                        .onSuccess(current -> publishChanges(watch, current))
-                        .onFailure(cause -> LOG.debug("Failed to poll {}", subject.name, cause));
+    /** Must be called every {@link #TICK_MILLIS}. Watchers learn of a lasting failure when they renew. */
+    void tick() {
+        Map.copyOf(watches).forEach((subject, watch) -> {
+            if (System.nanoTime() - watch.expiryNanos >= 0) {
+                watches.remove(subject);
+                watch.subscription.dispose();
+            } else if (watch.subscription.isDisposed()) {
+                watch.subscription = watch.states.subscribe(
+                        current -> context.runOnContext(v -> publishChanges(watch, current)),
+                        cause -> LOG.debug("Failed to watch {}", subject.name, cause));
             }
         });
     }
 
-    private void publishChanges(Watch watch, List<Notification> current) {
-        for (Notification notification : current) {
-            if (!notification.state.equals(watch.published.put(notification.address, notification.state))) {
-                context.owner().eventBus().publish(notification.address, notification.toJson());
+    void close() {
+        watches.values().forEach(watch -> watch.subscription.dispose());
+    }
+
+    private Flowable<List<StateNotification>> groupStates(StreamName name) {
+        return client.readerGroups(name.scope())
+                .group(name.name())
+                .changes()
+                .throttleLatest(MIN_GROUP_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+                .map(group -> StateNotification.ofGroup(name, group));
+    }
+
+    private void publishChanges(Watch watch, List<StateNotification> current) {
+        for (StateNotification notification : current) {
+            if (!notification.state().equals(watch.published.put(notification.address(), notification.state()))) {
+                notification.publish(context.owner().eventBus());
             }
         }
     }
 
-    private Single<List<Notification>> groupQuery(StreamName name) {
-        return client.readerGroups(name.scope()).group(name.name()).snapshot().map(group -> {
-            JsonObject readers = new JsonObject();
-            group.assignments()
-                    .forEach((reader, segments) -> readers.put(reader, new JsonArray(List.copyOf(segments))));
-            return List.of(
-                    new Notification(
-                            BridgeVerticle.OWNERSHIP_ADDRESS,
-                            groupState("assignments", name, group).put("readers", readers),
-                            group.revision()),
-                    new Notification(
-                            "headrace.checkpoints",
-                            groupState("checkpoint", name, group).put("cuts", toJson(group.lastCheckpoint())),
-                            group.revision()));
-        });
-    }
-
-    private static JsonObject groupState(String op, StreamName name, ReaderGroup.Snapshot group) {
-        return JsonObject.of(
-                "op", op, "group", name.toString(), "id", group.id().toString());
-    }
-
     /** Reads the identity twice, so that a recreated stream is not reported with the segments of its predecessor. */
-    private Single<List<Notification>> streamQuery(StreamName stream) {
+    private Single<List<StateNotification>> streamQuery(StreamName stream) {
         Administration admin = client.administration();
         return admin.identity(stream)
                 .flatMap(before -> admin.currentSegments(stream).flatMap(segments -> admin.identity(stream)
@@ -153,7 +136,7 @@ final class BridgeNotifier {
                                 : streamQuery(stream))));
     }
 
-    private static Notification scaling(StreamName stream, StreamIdentity identity, List<StreamSegment> segments) {
+    private static StateNotification scaling(StreamName stream, StreamIdentity identity, List<StreamSegment> segments) {
         JsonArray ranges = new JsonArray(segments.stream()
                 .sorted(Comparator.comparingDouble(StreamSegment::low))
                 .map(segment -> JsonObject.of(
@@ -164,15 +147,9 @@ final class BridgeNotifier {
                 .max()
                 .orElse(SEALED_VERSION);
         String id = identity.id().map(UUID::toString).orElse("");
-        return new Notification(
+        return new StateNotification(
                 "headrace.scaling",
                 JsonObject.of("op", "segments", "stream", stream.toString(), "id", id, "segments", ranges),
                 version);
-    }
-
-    static JsonObject toJson(Map<String, StreamCut> cuts) {
-        JsonObject json = new JsonObject();
-        cuts.forEach((stream, cut) -> json.put(stream, ReadPositionFormat.format(cut)));
-        return json;
     }
 }

@@ -15,8 +15,11 @@ public record FeatureLevel(int number) {
     /** The node registers its {@link NodeInfo#faults}, so their absence means that it is healthy. */
     public static final FeatureLevel NODE_FAULTS = new FeatureLevel(2);
 
+    /** The node consults the leases of reader group sessions before it expires a member. */
+    public static final FeatureLevel SESSION_LEASES = new FeatureLevel(3);
+
     /** The highest level that this version understands. */
-    public static final FeatureLevel LATEST = NODE_FAULTS;
+    public static final FeatureLevel LATEST = SESSION_LEASES;
 
     /** Returns whether this level includes the formats of {@code required}. */
     public boolean supports(FeatureLevel required) {

@@ -29,6 +29,7 @@ import io.headrace.codecs.wire.SegmentRequest.SealSegment;
 import io.headrace.codecs.wire.SegmentRequest.TruncateSegment;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentPolicy;
+import io.headrace.codecs.wire.SessionAttribute;
 import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -82,7 +83,7 @@ final class SegmentRequestHandlers {
                     reply -> new SegmentPolicyUpdated(update.requestId(), update.segment()));
         });
         dispatcher.registerRequest(GetSegmentAttribute.class, (connection, get) -> {
-            SegmentCommand command = new SegmentCommand.GetAttribute(get.segment(), get.attributeId());
+            SegmentCommand command = attributeQuery(connection, get);
             submit(
                     connection,
                     get,
@@ -98,6 +99,17 @@ final class SegmentRequestHandlers {
         dispatcher.registerRequest(MergeSegmentsBatch.class, SegmentRequestHandlers::mergeBatch);
         dispatcher.registerRequest(AdminRequest.FlushToStorage.class, SegmentRequestHandlers::reject);
         dispatcher.registerRequest(AdminRequest.ListStorageChunks.class, SegmentRequestHandlers::reject);
+    }
+
+    /** A renewal that the node must not accept reads an absent attribute, so the member appends a heartbeat instead. */
+    private static SegmentCommand attributeQuery(WireConnection connection, GetSegmentAttribute get) {
+        return SessionAttribute.of(get.attributeId())
+                .filter(lease -> SegmentName.isReaderGroupSegment(get.segment()))
+                .filter(lease -> !lease.isRenewal() || connection.mayRenewSessions())
+                .<SegmentCommand>map(lease -> lease.isRenewal()
+                        ? new SegmentCommand.RenewSession(get.segment(), lease.session(), lease.timeoutMillis())
+                        : new SegmentCommand.GetSessionLease(get.segment(), lease.session(), lease.timeoutMillis()))
+                .orElseGet(() -> new SegmentCommand.GetAttribute(get.segment(), get.attributeId()));
     }
 
     private static void reject(WireConnection connection, AdminRequest request) {

@@ -214,6 +214,10 @@ final class WireConnection {
         return node.partitions().indexOf(segment);
     }
 
+    boolean mayRenewSessions() {
+        return node.mayRenewSessions();
+    }
+
     void submit(SegmentCommand command, PendingRequest pending) {
         int partition = partitionOf(command.segment());
         deferred.submitOrDefer(pending, partition, pending.cost(), () -> submitNow(partition, command, pending));

@@ -12,6 +12,7 @@ import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.quota.QuotaManager;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.slf4j.LoggerFactory;
 
 /** State shared by all segment store connections in a process. Thread-safe. */
@@ -42,6 +43,7 @@ public final class WireNode {
     private final ByteBudget unsent;
     private volatile boolean writesPaused;
     private volatile TransitPolicy transit = TransitPolicy.NONE;
+    private volatile BooleanSupplier sessionRenewalCondition = () -> true;
 
     /**
      * Creates the shared state.
@@ -88,6 +90,20 @@ public final class WireNode {
 
     TransitPolicy transit() {
         return transit;
+    }
+
+    /**
+     * Sets when the node may renew the leases of reader group sessions. Renewals are not logged, so nothing else fences a
+     * previous owner.
+     *
+     * @param condition called on any event loop
+     */
+    public void setSessionRenewalCondition(BooleanSupplier condition) {
+        sessionRenewalCondition = condition;
+    }
+
+    boolean mayRenewSessions() {
+        return sessionRenewalCondition.getAsBoolean();
     }
 
     public WireCounters counters() {

@@ -28,6 +28,7 @@ final class RegistrySession {
     private final NodeEvictor evictor;
 
     private boolean closed;
+    private volatile boolean isConnected;
 
     /** Incremented on every connect and disconnect, so that stale timers can be detected. */
     private int connectionGeneration;
@@ -54,6 +55,11 @@ final class RegistrySession {
                 client.exists(RegistryPaths.ROOT, false, (rc, path, context, stat) -> scheduleHeartbeat(), null);
             }
         });
+    }
+
+    /** Thread-safe. */
+    boolean isConnected() {
+        return isConnected;
     }
 
     SessionMarker marker() {
@@ -90,9 +96,11 @@ final class RegistrySession {
         }
         if (event.getState() == KeeperState.SyncConnected) {
             connectionGeneration++;
+            isConnected = true;
             registry.onConnected(this, client.getSessionId(), client.getSessionPasswd());
             view.reload();
         } else if (event.getState() == KeeperState.Disconnected) {
+            isConnected = false;
             int generation = ++connectionGeneration;
             // The margin covers a leader election, after which the servers restart the timeout.
             int timeout = sessionMillis() * 5 / 4;
@@ -128,6 +136,7 @@ final class RegistrySession {
      * and this node must release its partitions immediately.
      */
     private void abandon() {
+        isConnected = false;
         if (!closed) {
             closed = true;
             try {

@@ -63,7 +63,7 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
 
     private @Nullable Listener listener;
     private @Nullable NodeInfo localNode;
-    private @Nullable RegistrySession session;
+    private volatile @Nullable RegistrySession session;
     private long sessionNumber;
     private boolean closed;
 
@@ -94,6 +94,12 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
      */
     public CompletionStage<Void> registered() {
         return registered;
+    }
+
+    /** Returns whether ZooKeeper is reachable. A running node notices a loss before its session can expire. */
+    public boolean isConnected() {
+        RegistrySession current = session;
+        return current != null && current.isConnected();
     }
 
     /**

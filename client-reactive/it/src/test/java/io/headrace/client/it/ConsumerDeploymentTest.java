@@ -24,6 +24,7 @@ import io.headrace.client.RevisionedStream;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.client.spi.admin.GroupReset;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
@@ -244,7 +245,7 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         eventually(() -> applied.size() == 70);
 
         group.reconfigure(ReaderGroupConfiguration.of(input, second)).blockingAwait();
-        await(group.confirmedCuts(), cuts -> cuts.size() == 1);
+        await(group.describe().map(ReaderGroupDescription::confirmedCuts), cuts -> cuts.size() == 1);
         group.reconfigure(ReaderGroupConfiguration.of(input, second).withMaxCheckpoints(5))
                 .blockingAwait();
         group.reconfigure(ReaderGroupConfiguration.of(input)).blockingAwait();
@@ -264,7 +265,7 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         EventConsumer consumer = reader(client)
                 .handle(event -> event.value().equals(event(0)) ? Completable.error(later) : apply(event));
         eventually(() -> applied.size() == 60);
-        await(group.distribution(), shares -> shares.segments().containsValue(1));
+        await(segmentCounts(group), shares -> shares.containsValue(1));
         consumer.close().blockingAwait();
 
         group.reconfigure(ReaderGroupConfiguration.of(input).withMaxCheckpoints(5))

@@ -31,6 +31,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
@@ -131,8 +132,9 @@ final class ConsumerTest extends GroupTestBase {
         assertThat(first.ack()).isTrue();
         assertThatThrownBy(first::ack).hasMessageContaining(first.event().pointer() + " has already been acknowledged");
         assertThatThrownBy(() -> first.nack(new Exception())).isInstanceOf(IllegalStateException.class);
-        await(group.members(), members -> members.get(0).offsets().containsValue((long)
-                first.event().pointer().length()));
+        await(group.describe().map(ReaderGroupDescription::members), members -> members.get(0)
+                .offsets()
+                .containsValue((long) first.event().pointer().length()));
 
         group.readerOffline("r").blockingAwait();
         reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
@@ -351,7 +353,7 @@ final class ConsumerTest extends GroupTestBase {
             previous.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
                     .assertError(error ->
                             error instanceof ClosedException && error.toString().contains("was replaced"));
-            assertThat(group.members().blockingGet()).singleElement().satisfies(member -> {
+            assertThat(group.describe().blockingGet().members()).singleElement().satisfies(member -> {
                 assertThat(member.name()).isEqualTo("r");
                 assertThat(member.offsets().values()).containsExactly(0L);
                 assertThat(member.session().orElseThrow().timeout()).isEqualTo(Duration.ofSeconds(10));

@@ -212,8 +212,8 @@ final class GroupDeletionTest extends GroupTestBase {
         assertThat(group.unreadBytes().blockingGet())
                 .as("unread bytes after the last checkpoint")
                 .isEqualTo(all * 3 / 4);
-        assertThat(group.confirmedCuts().blockingGet())
-                .isEqualTo(group.lastKnownCuts().blockingGet());
+        assertThat(group.describe().blockingGet().confirmedCuts())
+                .isEqualTo(group.describe().blockingGet().lastKnownCuts());
         assertThat(readNext(group, 3)).containsExactly(event(1), event(2), event(3));
     }
 

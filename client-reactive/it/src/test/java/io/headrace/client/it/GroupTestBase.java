@@ -15,6 +15,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.functions.Predicate;
@@ -22,6 +23,7 @@ import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -132,5 +134,11 @@ abstract class GroupTestBase extends ClientTest {
         assertThat(all)
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(0, count).mapToObj(i -> event(i)).toList());
+    }
+
+    static Single<Map<String, Integer>> segmentCounts(ReaderGroup group) {
+        return group.describe()
+                .flattenAsFlowable(ReaderGroupDescription::members)
+                .toMap(member -> member.name(), member -> member.offsets().size());
     }
 }

@@ -19,7 +19,6 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderGroup;
-import io.headrace.client.ReaderGroup.Distribution;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.RevisionedStream;
@@ -27,6 +26,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.format.GroupRecordFormat;
 import io.headrace.client.internal.format.StateFrames;
@@ -47,7 +47,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -99,9 +98,7 @@ final class ReaderGroupTest extends GroupTestBase {
         ReaderGroup group = createCheckpointingGroup("g", stream);
         TestSubscriber<String> first = read(group, "r1");
         TestSubscriber<String> second = read(group, "r2");
-        await(
-                group.distribution(),
-                distribution -> distribution.equals(new Distribution(new TreeMap<>(Map.of("r1", 2, "r2", 2)), 0)));
+        await(segmentCounts(group), Map.of("r1", 2, "r2", 2)::equals);
         write(stream, 0, 200);
         awaitTotal(200, first, second);
         assertThat(first.values()).isNotEmpty();
@@ -182,7 +179,7 @@ final class ReaderGroupTest extends GroupTestBase {
         ReaderGroup group = createCheckpointingGroup("g", stream);
         HeadraceClient other = HeadraceClient.connect(server.controller());
         TestSubscriber<String> reading = read(other.readerGroups(scope).group("g"), "r1");
-        await(group.distribution(), distribution -> distribution.segments().equals(Map.of("r1", 1)));
+        await(segmentCounts(group), Map.of("r1", 1)::equals);
         other.close();
         reading.assertError(ClosedException.class);
         assertThat(group.readers().blockingGet()).isEmpty();
@@ -355,7 +352,7 @@ final class ReaderGroupTest extends GroupTestBase {
         try (HeadraceClient other = HeadraceClient.connect(server.controller())) {
             checkpointResult =
                     other.readerGroups(scope).group("g").checkpoint("c").test();
-            await(group.pendingCheckpoints(), pending -> !pending.isEmpty());
+            await(group.describe().map(ReaderGroupDescription::pendingCheckpoints), pending -> !pending.isEmpty());
         }
         checkpointResult.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         reading.cancel();

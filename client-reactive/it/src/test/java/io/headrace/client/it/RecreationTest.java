@@ -33,6 +33,7 @@ import io.headrace.client.TableName;
 import io.headrace.client.Transaction;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.nio.ByteBuffer;
@@ -244,7 +245,9 @@ final class RecreationTest extends GroupTestBase {
         write(stream, 0, 1);
         admin.sealStream(stream).blockingAwait();
         TestSubscriber<String> first = read(group, "r");
-        await(group.confirmedCuts(), cuts -> !cuts.containsKey(stream.toString()));
+        await(
+                group.describe().map(ReaderGroupDescription::confirmedCuts),
+                cuts -> !cuts.containsKey(stream.toString()));
         leave(group, first);
         assertThat(lag(group, stream)).isEqualTo(new StreamLag(List.of(), Deleted.NOTHING, Optional.empty()));
 
@@ -258,7 +261,9 @@ final class RecreationTest extends GroupTestBase {
         assertThat(second.values()).containsExactlyInAnyOrderElementsOf(expected);
 
         if (fate == Fate.RECREATED_AND_SEALED) {
-            await(group.confirmedCuts(), cuts -> !cuts.containsKey(stream.toString()));
+            await(
+                    group.describe().map(ReaderGroupDescription::confirmedCuts),
+                    cuts -> !cuts.containsKey(stream.toString()));
             leave(group, second);
             assertThat(lag(group, stream).bytes())
                     .as("the new stream is not read twice")

@@ -132,17 +132,24 @@ public final class GroupCalls {
      * the stream's retention.
      */
     public Future<Optional<StreamCut>> releasedCut(String scope, String group, StreamName stream) {
+        return listSubscribers(stream).map(reply -> {
+            int index = reply.getSubscribersList().indexOf(scope + '/' + group);
+            return index < 0 || index >= reply.getReleasedCount()
+                    ? Optional.<StreamCut>empty()
+                    : Optional.of(new StreamCut(stream, reply.getReleased(index).getCutMap()));
+        });
+    }
+
+    /** Fetches the groups that constrain a stream's retention, as {@code scope/name}. */
+    public Future<List<String>> subscribers(StreamName stream) {
+        return listSubscribers(stream).map(SubscribersResponse::getSubscribersList);
+    }
+
+    private Future<SubscribersResponse> listSubscribers(StreamName stream) {
         return controller
                 .call("listSubscribers", StreamMetadataCalls.toProto(stream), SubscribersResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
-                    case SUCCESS -> {
-                        int index = reply.getSubscribersList().indexOf(scope + '/' + group);
-                        yield Future.succeededFuture(
-                                index < 0 || index >= reply.getReleasedCount()
-                                        ? Optional.<StreamCut>empty()
-                                        : Optional.of(new StreamCut(
-                                                stream, reply.getReleased(index).getCutMap())));
-                    }
+                    case SUCCESS -> Future.succeededFuture(reply);
                     case STREAM_NOT_FOUND ->
                         Future.failedFuture(new NotFoundException("stream " + stream + " does not exist"));
                     default ->

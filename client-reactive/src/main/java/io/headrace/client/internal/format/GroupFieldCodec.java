@@ -3,8 +3,10 @@ package io.headrace.client.internal.format;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.StreamName;
 import io.headrace.codecs.versioned.VersionedReader;
 import io.headrace.codecs.versioned.VersionedWriter;
+import io.headrace.codecs.wire.WireFormatException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -76,5 +78,13 @@ final class GroupFieldCodec {
             ids.add(fields.i64());
         }
         return ids;
+    }
+
+    static StreamName readStream(VersionedReader fields) {
+        try {
+            return StreamName.of(fields.utf());
+        } catch (IllegalArgumentException e) {
+            throw new WireFormatException("invalid stream in a reader group's state: " + e.getMessage());
+        }
     }
 }

@@ -71,7 +71,12 @@ public final class GroupRecordFormat {
                     Replace.class,
                     revisions -> new Replace(GroupStateFormat.read(revisions)),
                     (out, replace) -> GroupStateFormat.write(out, replace.state())),
-            Kind.singleRevision(2, AddReader.class, in -> new AddReader(in.utf()), (out, add) -> out.utf(add.reader())),
+            new Kind<>(
+                    2,
+                    AddReader.class,
+                    revisions -> new AddReader(
+                            revisions.required(0).utf(), revisions.revision(1).map(GroupFieldCodec::readStream)),
+                    GroupRecordFormat::writeAdd),
             Kind.singleRevision(
                     3,
                     RemoveReader.class,
@@ -146,6 +151,15 @@ public final class GroupRecordFormat {
                 },
                 fields -> GroupFieldCodec.writePositions(fields, start.starts()),
                 fields -> fields.bool(false));
+    }
+
+    /** Revision 0: the reader. Revision 1, only if it has one: its dead-letter stream. */
+    private static void writeAdd(ByteBuf out, AddReader add) {
+        Consumer<VersionedWriter> reader = fields -> fields.utf(add.reader());
+        add.deadLetterStream()
+                .ifPresentOrElse(
+                        stream -> VersionedWriter.write(out, VERSION, reader, fields -> fields.utf(stream.toString())),
+                        () -> VersionedWriter.write(out, VERSION, reader));
     }
 
     /** Revision 0: checkpoint, reader and offsets. Revision 1, only if there is any: the progress. */

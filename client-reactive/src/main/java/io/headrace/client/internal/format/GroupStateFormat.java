@@ -22,8 +22,8 @@ import java.util.function.Consumer;
  *
  * <p>Revision 0: serialized configuration and checkpoints; i64 distance by reader; pending predecessor IDs by segment;
  * assigned offsets by reader; unassigned offsets; end offsets. Revision 1: last read offsets; the key range of every
- * segment above. Revision 2: the updating flag. Revision 3, only if there is any: the progress, in
- * {@link SegmentProgressFormat}.
+ * segment above. Revision 2: the updating flag. Revision 3: the progress, in {@link SegmentProgressFormat}. Revision 4:
+ * the dead-letter stream. Empty revisions at the end are omitted.
  */
 final class GroupStateFormat {
     static final int VERSION = 0;
@@ -58,16 +58,15 @@ final class GroupStateFormat {
             }
         };
         Consumer<VersionedWriter> updating = fields -> fields.bool(state.updating());
-        if (state.progress().isEmpty()) {
+        Consumer<VersionedWriter> progress = fields -> SegmentProgressFormat.write(fields, state.progress());
+        if (state.deadLetterStream().isPresent()) {
+            String stream = state.deadLetterStream().get().toString();
+            VersionedWriter.write(
+                    out, VERSION, assignments, positions, updating, progress, fields -> fields.utf(stream));
+        } else if (state.progress().isEmpty()) {
             VersionedWriter.write(out, VERSION, assignments, positions, updating);
         } else {
-            VersionedWriter.write(
-                    out,
-                    VERSION,
-                    assignments,
-                    positions,
-                    updating,
-                    fields -> SegmentProgressFormat.write(fields, state.progress()));
+            VersionedWriter.write(out, VERSION, assignments, positions, updating, progress);
         }
     }
 
@@ -119,7 +118,8 @@ final class GroupStateFormat {
                 revision1.map(GroupStateFormat::readRanges).orElseGet(TreeMap::new),
                 checkpoints,
                 revisions.revision(2).map(VersionedReader::bool).orElse(false),
-                revisions.revision(3).map(SegmentProgressFormat::read).orElseGet(TreeMap::new));
+                revisions.revision(3).map(SegmentProgressFormat::read).orElseGet(TreeMap::new),
+                revisions.revision(4).map(GroupFieldCodec::readStream));
     }
 
     static SortedMap<String, KeyRange> readRanges(VersionedReader fields) {

@@ -13,10 +13,11 @@ import java.util.TreeMap;
 /**
  * Serializes {@link SegmentProgress} by segment name, as an additional revision that other clients skip. All numbers are
  * compact. Each value has the offset; the ranges, each as its distance from the previous end and its length; and the
- * failures, each as its distance from the previous one and its count. The first distances start at the offset.
+ * failures, each as its distance from the previous one and its count. The first distances start at the offset. The
+ * number of owners comes last.
  */
 final class SegmentProgressFormat {
-    private static final int MIN_SEGMENT_BYTES = 5;
+    private static final int MIN_SEGMENT_BYTES = 6;
     private static final int MIN_ENTRY_BYTES = 2;
 
     private SegmentProgressFormat() {}
@@ -39,6 +40,7 @@ final class SegmentProgressFormat {
                     .compactInt(Math.min(failure.getValue(), VersionedWriter.MAX_COMPACT_INT));
             previous = failure.getKey();
         }
+        fields.compactInt(progress.owners());
     }
 
     static SortedMap<String, SegmentProgress> read(VersionedReader fields) {
@@ -64,7 +66,7 @@ final class SegmentProgressFormat {
             previous = readOffset(fields, previous);
             failures.put(previous, fields.compactInt());
         }
-        return new SegmentProgress(offset, processed, failures);
+        return new SegmentProgress(offset, processed, failures, fields.compactInt());
     }
 
     private static long readOffset(VersionedReader fields, long previous) {

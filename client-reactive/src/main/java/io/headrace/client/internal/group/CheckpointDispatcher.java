@@ -68,6 +68,11 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     }
 
     @Override
+    public SegmentProgress inherit(SegmentProgress progress) {
+        return SegmentProgress.NONE;
+    }
+
+    @Override
     public void open(
             String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
         processed.put(segment, position.offset());
@@ -77,6 +82,7 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     @Override
     public void drain(String segment, boolean isReleasing) {
         draining.add(segment);
+        owner().wakeMember();
     }
 
     @Override

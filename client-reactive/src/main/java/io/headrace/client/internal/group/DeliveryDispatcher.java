@@ -5,16 +5,14 @@ import io.headrace.client.ConsumerOptions;
 import io.headrace.client.DeserializationException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.HandlerException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Position.SegmentPosition;
-import io.headrace.client.ProcessingException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
-import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import io.headrace.client.internal.group.DeliveryWindow.State;
-import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.headrace.client.internal.read.EventDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -78,6 +76,8 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     private final ConsumerOptions options;
     private final ConsumerState consumer;
     private final FailureResolver failures;
+    private final CrashGuard crashes;
+    private final DeliveryTimer timeouts;
     private final @Nullable OutputCommitter committer;
 
     private final Map<String, Segment> segments = new LinkedHashMap<>();
@@ -91,7 +91,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     private long pendingBytes;
     private long nowNanos;
-    private Cancellable timeoutTimer = () -> {};
+
     private boolean isAwaitingProbe;
 
     /** Null until {@link #finishCalls} is called. */
@@ -114,13 +114,15 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         this.options = options;
         this.consumer = consumer;
         this.failures = new FailureResolver(options, deadLetters, this);
+        this.crashes = new CrashGuard(environment);
+        this.timeouts = new DeliveryTimer(environment, options, consumer.hasHandler, this::deliveries);
         this.committer = committer;
     }
 
     @Override
     public void start(Owner member, GroupState state) {
         owner = member;
-        scheduleTimeoutCheck();
+        timeouts.start(member);
         if (committer != null) {
             committer.start(member, state.config().id(), this::nextBatch);
         }
@@ -134,10 +136,18 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         return Objects.requireNonNull(segments.get(name));
     }
 
+    /** Counting crashes helps only if the failure policy can pass over an event. */
+    @Override
+    public SegmentProgress inherit(SegmentProgress progress) {
+        return progress.withOwners(
+                options.onFailure() instanceof FailurePolicy.Fail ? 0 : Math.min(progress.owners(), 1) + 1);
+    }
+
     @Override
     public void open(
             String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
         segments.put(segment, new Segment(new DeliveryWindow(segment, options.keyOrder(), ready, progress)));
+        crashes.onOpened(segment, position.offset(), progress.owners());
         if (committer != null) {
             committer.onSegmentAcquired();
         }
@@ -185,6 +195,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         pendingBytes -= segment(name).window.bytes();
         segments.remove(name);
         source.close(name);
+        crashes.onClosed(name);
         segments.values().forEach(this::updateFlowControl);
         owner().wakeSubscriber();
     }
@@ -196,7 +207,10 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public SegmentProgress progress(String name, int maxEntries) {
-        return segment(name).window.progress(source.offset(name), committer != null, maxEntries);
+        DeliveryWindow window = segment(name).window;
+        boolean hasEndedCleanly = (isStopped && window.isFinished()) || isDrained(name);
+        return window.progress(source.offset(name), committer != null, maxEntries, crashes::failuresOf)
+                .withOwners(crashes.ownersOf(window, processedOffset(name), hasEndedCleanly));
     }
 
     @Override
@@ -222,6 +236,10 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     @Override
     public boolean hasNext() {
         if ((ready.isEmpty() && !canRead()) || (isAwaitingProbe && ready.isOutage())) {
+            return false;
+        }
+        if (crashes.isIsolating()
+                && (crashes.isStoring() || deliveries().findAny().isPresent())) {
             return false;
         }
         nowNanos = nanoTime();
@@ -279,8 +297,23 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         }
     }
 
+    private List<Entry> nextCall() {
+        Entry next = ready.peek();
+        if (next == null || !crashes.isIsolating()) {
+            return ready.poll(consumer.maxBatchEvents);
+        }
+        if (next.failures < options.retry().maxAttempts()) {
+            return crashes.charge(next, owner()) ? ready.poll(1) : List.of();
+        }
+        ready.poll(1);
+        next.state = State.IN_PROGRESS;
+        crashes.onAttemptsExhausted();
+        failures.resolveExhausted(next);
+        return List.of();
+    }
+
     private void deliverNext(Consumer<PendingDelivery<T>> emitter) {
-        List<Entry> entries = isStopped ? List.of() : ready.poll(consumer.maxBatchEvents);
+        List<Entry> entries = isStopped ? List.of() : nextCall();
         if (entries.isEmpty()) {
             return;
         }
@@ -294,6 +327,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
                     ? List.of(decode(entries.get(0)))
                     : entries.stream().map(this::decode).toList();
         } catch (DeserializationException e) {
+            crashes.onCallEnded();
             onFailed(entries, HandlerException.permanent(e));
             return;
         }
@@ -334,6 +368,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     private void applyResponse(PendingDelivery<T> delivery, Runnable response) {
         if (!isStopped) {
             delivery.entries.forEach(entry -> entry.delivery = null);
+            crashes.onCallEnded();
             response.run();
         }
     }
@@ -396,6 +431,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             onReleased(entries);
         } else {
             failures.resolve(entries.get(0), cause);
+            owner().wakeSubscriber();
         }
     }
 
@@ -474,33 +510,8 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         });
     }
 
-    private void scheduleTimeoutCheck() {
-        long millis = Math.min(1_000, options.ackTimeout().toMillis() / 4);
-        timeoutTimer = environment.schedule(Duration.ofMillis(millis), () -> {
-            scheduleTimeoutCheck();
-            checkTimeouts();
-        });
-    }
-
     private Stream<PendingDelivery<?>> deliveries() {
         return segments.values().stream().flatMap(segment -> segment.window.deliveries());
-    }
-
-    private void checkTimeouts() {
-        long now = nanoTime();
-        List<PendingDelivery<?>> overdue = deliveries()
-                .filter(delivery -> delivery.isOverdue(now, options.ackTimeout()))
-                .toList();
-        if (consumer.hasHandler) {
-            overdue.forEach(PendingDelivery::timeOut);
-        } else if (!overdue.isEmpty()) {
-            // The subscriber may still be working on the event, so a redelivery could overtake it.
-            owner().fail(new ProcessingException(
-                    overdue.get(0).event().pointer(),
-                    "was not acknowledged within " + options.ackTimeout().toMillis()
-                            + " ms; call ack or nack for every delivery, or increase ConsumerOptions.ackTimeout",
-                    null));
-        }
     }
 
     @Override
@@ -516,8 +527,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         Promise<Void> finished = Objects.requireNonNullElseGet(callsFinished, Promise::promise);
         if (callsFinished == null) {
             callsFinished = finished;
-            Cancellable timer = environment.schedule(options.drainTimeout(), () -> finished.tryFail(drainError()));
-            finished.future().onComplete(result -> timer.cancel());
+            timeouts.limitDrain(finished);
             segments.values().forEach(this::recall);
             checkCallsFinished();
         }
@@ -527,16 +537,6 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     @Override
     public boolean isFinishing() {
         return callsFinished != null;
-    }
-
-    private HeadraceException drainError() {
-        String limit = " within the drain timeout of " + options.drainTimeout().toMillis() + " ms";
-        String remedy = ", and will be delivered again; shorten the call, or increase ConsumerOptions.drainTimeout";
-        return deliveries()
-                .findFirst()
-                .<HeadraceException>map(call ->
-                        new ProcessingException(call.event().pointer(), "was not processed" + limit + remedy, null))
-                .orElseGet(() -> new UnavailableException("the output was not committed" + limit));
     }
 
     private void checkCallsFinished() {
@@ -558,7 +558,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     @Override
     public Future<Void> stop() {
         isStopped = true;
-        timeoutTimer.cancel();
+        timeouts.stop();
         segments.keySet().forEach(source::stop);
         segments.values().forEach(segment -> segment.window.abandonWaiting());
         segments.values().forEach(this::recall);

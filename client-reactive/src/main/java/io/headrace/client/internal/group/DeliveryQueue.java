@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Orders a member's deliverable events. Redeliveries go first, oldest first, because they hold back the position. While
@@ -52,7 +53,7 @@ final class DeliveryQueue {
      * a bad event from the others.
      */
     List<Entry> poll(int maxEvents) {
-        boolean isNew = redeliveries.isEmpty() || (prefersNewEvent && !undelivered.isEmpty());
+        boolean isNew = isNextNew();
         prefersNewEvent = isOutage() && !isNew;
         if (!isNew || maxEvents == 1) {
             Entry entry = (isNew ? undelivered : redeliveries).poll();
@@ -72,6 +73,16 @@ final class DeliveryQueue {
         }
         batch.sort(READ_ORDER);
         return batch;
+    }
+
+    private boolean isNextNew() {
+        return redeliveries.isEmpty() || (prefersNewEvent && !undelivered.isEmpty());
+    }
+
+    /** Returns the first entry of the next {@link #poll}, or null if there is none. */
+    @Nullable
+    Entry peek() {
+        return (isNextNew() ? undelivered : redeliveries).peek();
     }
 
     void removeAbandoned() {

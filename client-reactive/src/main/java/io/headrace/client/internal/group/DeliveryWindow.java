@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -252,12 +253,12 @@ final class DeliveryWindow {
      * @param readOffset the offset of the next event to read, or a negative number at the end of the segment
      * @param hasOutput whether processed events count only once their output has been committed
      */
-    SegmentProgress progress(long readOffset, boolean hasOutput, int maxEntries) {
+    SegmentProgress progress(long readOffset, boolean hasOutput, int maxEntries, ToIntFunction<Entry> failures) {
         SegmentProgress.Builder progress = new SegmentProgress.Builder(maxEntries);
         for (Entry entry : entries) {
             EventPointer pointer = entry.event.pointer();
             if (entry.state != State.PROCESSED) {
-                progress.addFailures(pointer.offset(), entry.failures);
+                progress.addFailures(pointer.offset(), failures.applyAsInt(entry));
             } else if (!hasOutput) {
                 progress.addProcessed(pointer.offset(), pointer.offset() + pointer.length());
             }

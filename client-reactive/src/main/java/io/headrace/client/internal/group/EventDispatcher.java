@@ -31,12 +31,18 @@ interface EventDispatcher<I> {
         /** Stores offsets as a commit decision. Fails if the member has been removed; see {@link OutputCommitter}. */
         Future<Void> commit(Map<String, Long> offsets);
 
+        /** Stores the progress now, instead of at the next commit interval. */
+        Future<Void> storeProgress();
+
         /** Ends the membership with an error. */
         void fail(Throwable cause);
     }
 
     /** Called once, after the member has joined. */
     void start(Owner owner, GroupState state);
+
+    /** Returns the progress to store when the member acquires a segment with the given one. */
+    SegmentProgress inherit(SegmentProgress progress);
 
     /** Starts reading a segment; see {@link SegmentSource#open}. */
     void open(String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.ClosedException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
@@ -86,6 +87,12 @@ final class FailureResolver {
                             + "; fix the cause, or set a FailurePolicy that skips or dead-letters the event",
                     cause));
         }
+    }
+
+    /** Applies the failure policy to an event whose stored attempts have reached the limit. */
+    void resolveExhausted(Entry entry) {
+        entry.failures--;
+        resolve(entry, new ClosedException("the consumer crashed or lost its session during the last attempt"));
     }
 
     private Optional<Duration> retryDelay(Throwable error, int attempts) {

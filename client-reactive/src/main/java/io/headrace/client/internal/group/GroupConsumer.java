@@ -81,10 +81,11 @@ public final class GroupConsumer<T> {
     private final ConsumerOptions options;
     private final Streams streams;
     private final Consumer<Set<String>> assignmentListener;
+    private final SubscriberContext context;
     private final long leaseNanos;
 
     /** Sessions are numbered consecutively from here, so the consumer can recognize its own previous sessions. */
-    private final long firstSession = RANDOM.nextLong();
+    private final long firstSession = MemberId.newSession(RANDOM);
 
     private volatile @Nullable GroupSubscription<?, ?> current;
     private volatile long sessionCount;
@@ -110,9 +111,9 @@ public final class GroupConsumer<T> {
         this.readerOptions = readerOptions;
         this.options = options;
         this.streams = streams;
-        SubscriberContext context = resources.loop().subscriberContext();
+        this.context = resources.loop().subscriberContext();
         this.assignmentListener = segments -> context.run(() -> ClientLoop.invokeSafely(assignmentListener, segments));
-        this.leaseNanos = SessionMonitor.lease(options.sessionTimeout()).toNanos();
+        this.leaseNanos = MemberLease.duration(options.sessionTimeout()).toNanos();
     }
 
     /** See {@code GroupReader.eventsAndCheckpoints}. */
@@ -188,7 +189,8 @@ public final class GroupConsumer<T> {
     private Completable process(
             ConsumerState state, @Nullable StreamName output, Function<PendingDelivery<T>, Completable> invocation) {
         return Flowable.defer(() -> deliverySession(state, output))
-                .flatMapCompletable(invocation::apply, false, options.concurrency())
+                .flatMapCompletable(
+                        delivery -> context.allowAwait(invocation.apply(delivery)), false, options.concurrency())
                 .retry(cause -> !state.isClosing && mayRejoin(cause));
     }
 

@@ -27,8 +27,29 @@ interface GroupEnvironment {
     /** Runs a task in a later turn of the event loop. Thread-safe. */
     void execute(Runnable task);
 
-    /** Fetches the latest group state. Fetches and updates run one at a time, in call order. */
+    /**
+     * Returns the time until the next multiple of a period. Members of one process thereby act together, so their requests
+     * share a system call and their commits an append.
+     */
+    Duration untilNextTick(Duration period);
+
+    /** Starts following the group state. Must be called once, before the methods below. */
+    void follow(GroupReplica.Observer observer);
+
+    /** Returns the latest known state, without I/O. Valid after the first fetch or update. */
+    GroupState current();
+
+    /** Fetches the latest group state. */
     Future<GroupState> fetch();
+
+    /**
+     * Renews the session's lease on the server. Completes with true once {@link #current} includes all earlier changes, or with
+     * false if the server keeps no lease.
+     */
+    Future<Boolean> renewSession();
+
+    /** See {@link SessionMonitor.LeaseLookup}. */
+    Future<Long> remainingLeaseMillis(MemberId member);
 
     /** Appends the records computed from the state, unless there are none. Recomputes them if the state has changed. */
     Future<GroupState> update(Function<GroupState, List<GroupRecord>> changes);

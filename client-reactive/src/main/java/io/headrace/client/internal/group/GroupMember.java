@@ -3,6 +3,7 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConsumerOptions;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
@@ -16,11 +17,11 @@ import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -34,11 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One session of a reader in a group. Polls the group state and writes all due changes in one conditional append; see
- * {@link #plan}. Calls to the controller run beside the polls, so that they cannot delay a heartbeat. Confined to the
- * event loop.
+ * One session of a reader in a group. Works in rounds, each of which writes all due changes in one conditional append;
+ * see {@link #plan}. A change of the state or a timer starts a round, and a round without changes performs no I/O. Calls to the
+ * controller run beside the rounds, so that they cannot delay a heartbeat. Confined to the event loop.
  */
-final class GroupMember implements EventDispatcher.Owner {
+final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
@@ -54,7 +55,7 @@ final class GroupMember implements EventDispatcher.Owner {
         /** Called when a finished segment turns out to have been deleted. */
         void onSegmentDeleted(String segment, NotFoundException cause);
 
-        /** Called after each poll with the member's segments. */
+        /** Called after each round with the member's segments. */
         void onAssignment(Set<String> segments);
 
         void onEndOfData();
@@ -65,10 +66,10 @@ final class GroupMember implements EventDispatcher.Owner {
 
     private enum Phase {
         JOINING,
-        /** Waiting for the next poll of the group state. */
+        /** Waiting for the next round. */
         WAITING,
-        /** Fetching or updating the group state. */
-        POLLING,
+        /** Running a round. */
+        UPDATING,
         /** Stopped; the only remaining action is to leave the group. */
         STOPPED
     }
@@ -82,19 +83,23 @@ final class GroupMember implements EventDispatcher.Owner {
     private final Listener listener;
     private final Random random;
     private final MemberAssignment assignment;
-    private final SessionMonitor sessions = new SessionMonitor();
+    private final SessionMonitor sessions;
+    private final MemberLease lease;
 
     private Phase phase = Phase.JOINING;
-    private boolean isWakeUpRequested;
-    private Cancellable timer = () -> {};
+    private Cancellable roundTimer = () -> {};
+    private Cancellable renewalTimer = () -> {};
+    private Cancellable commitTimer = () -> {};
 
-    /** The state after the last poll, or null before joining. */
+    /** When the next round is due, or empty if none has been requested. */
+    private OptionalLong nextRoundNanos = OptionalLong.empty();
+
+    /** The state after the last round, or null before joining. */
     private @Nullable GroupState latest;
 
-    /** When the last successful update was planned. Every update contains a heartbeat. */
-    private long heartbeatAtNanos;
+    private boolean isCommitDue;
 
-    private volatile long leaseEndNanos;
+    private long roundStartNanos;
     private long checkpointAtNanos;
 
     /** The last time this member observed no reset in progress or attempted to complete one. */
@@ -118,6 +123,8 @@ final class GroupMember implements EventDispatcher.Owner {
         this.dispatcher = dispatcher;
         this.listener = listener;
         this.random = new Random(id.session());
+        this.sessions = new SessionMonitor(environment::remainingLeaseMillis, this::wakeMember);
+        this.lease = new MemberLease(environment, id, this);
         this.assignment =
                 new MemberAssignment(this.id, dispatcher, random, environment.nanoTime(), this::resolveSuccessors);
     }
@@ -129,6 +136,7 @@ final class GroupMember implements EventDispatcher.Owner {
      * @param mayReplace whether the member with the given ID may be replaced; if not, the result fails
      */
     Future<GroupState> join(Consumer<GroupState> check, Predicate<String> mayReplace) {
+        environment.follow(this);
         return write(environment::update, state -> {
                     check.accept(state);
                     GroupUpdate update = new GroupUpdate(state);
@@ -137,7 +145,11 @@ final class GroupMember implements EventDispatcher.Owner {
                         throw fencedError();
                     }
                     update.addAll(ReaderRemoval.records(state, namesakes, Map.of()));
-                    update.add(new AddReader(id));
+                    update.add(new AddReader(
+                            id,
+                            options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy
+                                    ? Optional.of(policy.stream())
+                                    : Optional.empty()));
                     update.add(new UpdateDistance(id, environment.currentTimeMillis(), Map.of()));
                     return update.records();
                 })
@@ -150,7 +162,36 @@ final class GroupMember implements EventDispatcher.Owner {
             resetSinceNanos = environment.nanoTime();
             restartCheckpointTimer(latest());
             dispatcher.start(this, latest());
-            poll();
+            scheduleRenewal();
+            scheduleCommit();
+            runRound();
+        }
+    }
+
+    private void scheduleRenewal() {
+        renewalTimer = environment.schedule(environment.untilNextTick(lease.renewalInterval()), () -> {
+            scheduleRenewal();
+            lease.renew();
+            observeSessions();
+        });
+    }
+
+    private void scheduleCommit() {
+        commitTimer = environment.schedule(environment.untilNextTick(options.commitInterval()), () -> {
+            scheduleCommit();
+            if (assignment.hasUnstoredProgress(environment.current())) {
+                isCommitDue = true;
+                wakeMember();
+            }
+        });
+    }
+
+    private void observeSessions() {
+        long now = environment.nanoTime();
+        if (lease.isValid(now)) {
+            sessions.observeSuccessors(environment.current(), memberId, now, environment.currentTimeMillis());
+        } else {
+            sessions.reset();
         }
     }
 
@@ -174,9 +215,7 @@ final class GroupMember implements EventDispatcher.Owner {
                 })
                 .onSuccess(state -> {
                     if (attempt.hasRecords) {
-                        heartbeatAtNanos = attempt.atNanos;
-                        leaseEndNanos = attempt.atNanos
-                                + SessionMonitor.lease(memberId.timeout()).toNanos();
+                        lease.onHeartbeatStored(attempt.atNanos);
                         listener.onItemAvailable();
                     }
                 });
@@ -212,20 +251,49 @@ final class GroupMember implements EventDispatcher.Owner {
                 + " was replaced by another reader with the same name; give each reader its own name");
     }
 
-    private void poll() {
-        timer.cancel();
-        phase = Phase.POLLING;
-        isWakeUpRequested = false;
-        environment.fetch().compose(this::onFetched).onComplete(this::onPolled, this::fail);
+    @Override
+    public void onStateChanged() {
+        if (latest != null) {
+            // In a large group, the delay merges changes into one round, and spreads the members' appends.
+            requestRound(Duration.ofMillis(random.nextInt(1 + latest.assigned().size())));
+        }
     }
 
-    private Future<GroupState> onFetched(GroupState state) {
-        if (phase == Phase.STOPPED) {
-            return Future.succeededFuture(state);
+    @Override
+    public void wakeMember() {
+        requestRound(Duration.ZERO);
+    }
+
+    /** Ensures that a round starts within the given time, or after the current one. */
+    private void requestRound(Duration delay) {
+        long dueNanos = environment.nanoTime() + delay.toNanos();
+        if (nextRoundNanos.isEmpty() || dueNanos - nextRoundNanos.getAsLong() < 0) {
+            nextRoundNanos = OptionalLong.of(dueNanos);
+            scheduleRound();
         }
+    }
+
+    private void scheduleRound() {
+        if (phase == Phase.WAITING && nextRoundNanos.isPresent()) {
+            roundTimer.cancel();
+            roundTimer = environment.schedule(
+                    Duration.ofNanos(nextRoundNanos.getAsLong() - environment.nanoTime()), this::runRound);
+        }
+    }
+
+    private void runRound() {
+        phase = Phase.UPDATING;
+        roundStartNanos = environment.nanoTime();
+        nextRoundNanos = OptionalLong.empty();
+        Future.succeededFuture(environment.current())
+                .compose(this::writeChanges)
+                .onComplete(this::endRound, this::fail);
+    }
+
+    private Future<GroupState> writeChanges(GroupState state) {
         checkMembership(state);
         long now = environment.nanoTime();
-        sessions.observe(state, now, environment.currentTimeMillis());
+        observeSessions();
         completeStalledReset(state, now);
         if (state.updating()
                 && dispatcher.needsCheckpoints()
@@ -241,25 +309,25 @@ final class GroupMember implements EventDispatcher.Owner {
         }
         assignment.shedSurplus(state, checkpoint != null, now);
         String passed = dispatcher.reachCheckpoint(checkpoint) ? checkpoint : null;
-        return write(environment::update, current -> plan(current, passed));
+        boolean commits = isCommitDue;
+        isCommitDue = false;
+        return write(environment::update, current -> plan(current, passed, commits));
     }
 
     /**
      * Computes the records that are due. Has no side effects, because a conflict repeats it with a newer state.
      *
      * @param passed the checkpoint that the dispatcher has passed, or null
+     * @param commits whether to store the progress even if nothing else is due
      */
-    private List<GroupRecord> plan(GroupState state, @Nullable String passed) {
+    private List<GroupRecord> plan(GroupState state, @Nullable String passed, boolean commits) {
         if (phase == Phase.STOPPED) {
             return List.of();
         }
         checkMembership(state);
         long now = environment.nanoTime();
         GroupUpdate update = new GroupUpdate(state);
-        List<String> expired = sessions.expired(state).stream()
-                .filter(member -> !member.equals(id))
-                .toList();
-        update.addAll(ReaderRemoval.records(state, expired, Map.of()));
+        update.addAll(ReaderRemoval.records(state, sessions.expired(state), Map.of()));
         passCheckpoints(update, passed);
         if (isCheckpointDue(update, now)) {
             String name = new UUID(random.nextLong(), random.nextLong()).toString();
@@ -272,7 +340,9 @@ final class GroupMember implements EventDispatcher.Owner {
         if (update.state().checkpoints().nextFor(id).isEmpty()) {
             assignment.addChanges(update, now);
         }
-        addProgress(update, now);
+        if (commits || !update.isEmpty() || lease.needsHeartbeat(now)) {
+            addProgress(update, now);
+        }
         return update.records();
     }
 
@@ -302,7 +372,7 @@ final class GroupMember implements EventDispatcher.Owner {
                 || !update.isEmpty()) {
             return false;
         }
-        return now - checkpointAtNanos >= 0
+        return (now - checkpointAtNanos >= 0 && state.needsCheckpoint())
                 || (dispatcher.needsCheckpoints() ? assignment.isDraining() : assignment.hasSegmentsToComplete());
     }
 
@@ -311,26 +381,19 @@ final class GroupMember implements EventDispatcher.Owner {
                 + state.config().settings().checkpointInterval().toNanos();
     }
 
-    /** Adds the changed offsets and a heartbeat, if either is due or the update is written anyway. */
+    /** Adds the changed offsets and a heartbeat, unless there is nothing to write. */
     private void addProgress(GroupUpdate update, long now) {
         GroupState state = update.state();
         SortedMap<String, Long> processed = assignment.processedOffsets(state);
         processed.entrySet().removeAll(state.segmentsOf(id).entrySet());
         SortedMap<String, Long> reported = assignment.reportedOffsets(state);
         reported.entrySet().removeAll(state.lastRead().entrySet());
-        long elapsed = now - heartbeatAtNanos;
-        boolean isHeartbeatDue =
-                elapsed >= SessionMonitor.heartbeatInterval(memberId.timeout()).toNanos();
-        if (update.isEmpty()
-                && !isHeartbeatDue
-                && elapsed < options.commitInterval().toNanos()) {
-            return;
-        }
+
         Map<String, SegmentProgress> progress = assignment.changedProgress(state);
         if (!processed.isEmpty() || !progress.isEmpty()) {
             update.add(PassCheckpoint.commit(id, processed, progress));
         }
-        if (!update.isEmpty() || isHeartbeatDue || !reported.isEmpty()) {
+        if (!update.isEmpty() || lease.needsHeartbeat(now) || !reported.isEmpty()) {
             update.add(heartbeat(state, reported));
         }
     }
@@ -342,7 +405,7 @@ final class GroupMember implements EventDispatcher.Owner {
                 id, SegmentBalancer.nextDistance(state, id, environment.currentTimeMillis()), positions);
     }
 
-    private void onPolled(GroupState state) {
+    private void endRound(GroupState state) {
         if (phase == Phase.STOPPED) {
             return;
         }
@@ -351,7 +414,12 @@ final class GroupMember implements EventDispatcher.Owner {
         logRemovedMembers(before, state);
         assignment.reconcile(state, environment.nanoTime());
         listener.onAssignment(state.segmentsOf(id).keySet());
-        if (publication.isComplete()) {
+        // One member acts for the group. If it fails, its successor takes over after the expiry.
+        boolean isFirst = state.assigned().keySet().stream()
+                .filter(MemberId::hasSession)
+                .limit(1)
+                .anyMatch(id::equals);
+        if (isFirst && publication.isComplete()) {
             publication = CheckpointPublisher.publish(environment, state).onFailure(this::fail);
         }
         if (state.isAtEnd() && state.checkpoints().nextFor(id).isEmpty() && dispatcher.isIdle()) {
@@ -360,14 +428,27 @@ final class GroupMember implements EventDispatcher.Owner {
         if (phase == Phase.STOPPED) {
             return;
         }
-        environment.compactIfDue().onFailure(this::fail);
+        if (isFirst) {
+            environment.compactIfDue().onFailure(this::fail);
+        }
+        requestTimedRound(state);
         phase = Phase.WAITING;
-        // A new or passed checkpoint and a changed assignment each have a next step.
-        boolean hasChanged = !state.checkpoints()
-                        .waiting()
-                        .equals(before.checkpoints().waiting())
-                || !state.segmentsOf(id).keySet().equals(before.segmentsOf(id).keySet());
-        timer = environment.schedule(hasChanged || isWakeUpRequested ? Duration.ZERO : pollInterval(state), this::poll);
+        scheduleRound();
+    }
+
+    /** Requests a round for the decisions that depend on time instead of a change. */
+    private void requestTimedRound(GroupState state) {
+        if (sessions.hasSuspects()
+                || state.updating()
+                || !state.unassigned().isEmpty()
+                || !publication.isComplete()
+                || state.isAtEnd()) {
+            requestRound(SessionMonitor.SUSPECT_INTERVAL);
+        }
+        // A checkpoint that was already due in this round waits for progress, which changes the state.
+        if (checkpointAtNanos - roundStartNanos > 0) {
+            requestRound(Duration.ofNanos(checkpointAtNanos - environment.nanoTime()));
+        }
     }
 
     private void logRemovedMembers(GroupState before, GroupState after) {
@@ -379,14 +460,6 @@ final class GroupMember implements EventDispatcher.Owner {
                         group);
             }
         }
-    }
-
-    private Duration pollInterval(GroupState state) {
-        return Collections.min(List.of(
-                SessionMonitor.POLL_INTERVAL,
-                SessionMonitor.heartbeatInterval(memberId.timeout()).dividedBy(2),
-                options.commitInterval(),
-                state.config().settings().refreshInterval()));
     }
 
     private void completeStalledReset(GroupState state, long now) {
@@ -417,21 +490,12 @@ final class GroupMember implements EventDispatcher.Owner {
 
     @Override
     public boolean hasLease(long nanos) {
-        return nanos - leaseEndNanos < 0;
+        return lease.isValid(nanos);
     }
 
     @Override
     public void wakeSubscriber() {
         listener.onItemAvailable();
-    }
-
-    @Override
-    public void wakeMember() {
-        if (phase == Phase.WAITING && !isWakeUpRequested) {
-            timer.cancel();
-            timer = environment.schedule(Duration.ZERO, this::poll);
-        }
-        isWakeUpRequested = true;
     }
 
     @Override
@@ -444,16 +508,29 @@ final class GroupMember implements EventDispatcher.Owner {
     }
 
     @Override
+    public Future<Void> storeProgress() {
+        return write(environment::update, state -> {
+                    checkMembership(state);
+                    GroupUpdate update = new GroupUpdate(state);
+                    addProgress(update, environment.nanoTime());
+                    return update.records();
+                })
+                .mapEmpty();
+    }
+
+    @Override
     public void fail(Throwable cause) {
         if (phase != Phase.STOPPED) {
             listener.onFailed(cause);
         }
     }
 
-    /** Stops polling and delivering. The result succeeds once the member's offsets no longer change. */
+    /** Stops the rounds and deliveries. The result succeeds once the member's offsets no longer change. */
     Future<Void> stop() {
         phase = Phase.STOPPED;
-        timer.cancel();
+        roundTimer.cancel();
+        renewalTimer.cancel();
+        commitTimer.cancel();
         return dispatcher.stop();
     }
 

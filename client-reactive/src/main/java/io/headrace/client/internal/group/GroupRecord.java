@@ -3,6 +3,7 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.StreamName;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,7 +32,12 @@ public sealed interface GroupRecord {
     /** Replaces the entire state. */
     record Replace(GroupState state) implements GroupRecord {}
 
-    record AddReader(String reader) implements GroupRecord {}
+    /** @param deadLetterStream where the reader sends failed events; other clients ignore it */
+    record AddReader(String reader, Optional<StreamName> deadLetterStream) implements GroupRecord {
+        public AddReader(String reader) {
+            this(reader, Optional.empty());
+        }
+    }
 
     /**
      * Removes a reader that has left or was marked offline.

@@ -17,7 +17,6 @@ import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.revision.SharedState;
 import io.headrace.codecs.flow.Backoff;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -96,7 +95,7 @@ final class GroupResetter {
     /** Ends the pause. Succeeds if the reset should be attempted again. */
     private Future<Void> recover(Throwable cause) {
         if (cause instanceof ConflictException && ++attempts < MAX_ATTEMPTS) {
-            return delay(backoff.nextWithJitter()).compose(elapsed -> resolveInterrupted());
+            return resources.loop().delay(backoff.nextWithJitter()).compose(elapsed -> resolveInterrupted());
         }
         // After a timeout, the controller may still store the configuration.
         return cause instanceof UnavailableException
@@ -161,7 +160,9 @@ final class GroupResetter {
         if (awaited.isEmpty() || (busy.isEmpty() && elapsedNanos > RELEASE_TIMEOUT.toNanos())) {
             return shared.update(current -> ReaderRemoval.records(current, awaitedMembers(current), Map.of()));
         }
-        return delay(POLL_INTERVAL)
+        return resources
+                .loop()
+                .delay(POLL_INTERVAL)
                 .compose(elapsed -> shared.fetch())
                 .compose(next -> awaitRelease(next, unmoved, startNanos));
     }
@@ -172,12 +173,6 @@ final class GroupResetter {
                         && MemberId.parse(id).isPresent()
                         && !state.segmentsOf(id).isEmpty())
                 .toList();
-    }
-
-    private Future<Void> delay(Duration time) {
-        Promise<Void> elapsed = Promise.promise();
-        var unused = resources.loop().schedule(time, elapsed::complete);
-        return elapsed.future();
     }
 
     private Future<Void> apply(Plan plan, long generation) {

@@ -45,6 +45,7 @@ import java.util.function.BiConsumer;
  * @param ranges the known key ranges by segment
  * @param updating whether a reset is in progress
  * @param progress the progress beyond the stored offsets, by segment; absent from the snapshots of other clients
+ * @param deadLetterStream the last one that a reader has named; also absent from those snapshots
  */
 public record GroupState(
         GroupConfig config,
@@ -57,7 +58,8 @@ public record GroupState(
         SortedMap<String, KeyRange> ranges,
         CheckpointState checkpoints,
         boolean updating,
-        SortedMap<String, SegmentProgress> progress) {
+        SortedMap<String, SegmentProgress> progress,
+        Optional<StreamName> deadLetterStream) {
     /** Smaller distances are clamped to this value. */
     static final long MIN_DISTANCE = 30_000;
 
@@ -101,6 +103,13 @@ public record GroupState(
     public int segmentCount() {
         return unassigned.size()
                 + assigned.values().stream().mapToInt(Map::size).sum();
+    }
+
+    /** Returns whether the group has advanced since its last checkpoint, or has readers that rebalance only at checkpoints. */
+    boolean needsCheckpoint() {
+        Map<String, Long> positions = new TreeMap<>(lastRead);
+        positions.putAll(unassigned);
+        return !positions.equals(checkpoints.last()) || !SegmentBalancer.hasOnlySessions(this);
     }
 
     /** Returns whether all segments have been read. */
@@ -294,6 +303,7 @@ public record GroupState(
         private final SortedMap<String, SegmentProgress> progress = new TreeMap<>();
         private CheckpointState checkpoints = CheckpointState.NONE;
         private boolean updating;
+        private Optional<StreamName> deadLetterStream = Optional.empty();
 
         Builder(GroupConfig config) {
             this.config = config;
@@ -311,6 +321,7 @@ public record GroupState(
             progress.putAll(from.progress);
             checkpoints = from.checkpoints;
             updating = from.updating;
+            deadLetterStream = from.deadLetterStream;
         }
 
         GroupState build() {
@@ -325,7 +336,8 @@ public record GroupState(
                     ranges,
                     checkpoints,
                     updating,
-                    progress);
+                    progress,
+                    deadLetterStream);
         }
 
         private static <R extends GroupRecord> Map.Entry<Class<?>, BiConsumer<Builder, GroupRecord>> on(
@@ -347,6 +359,7 @@ public record GroupState(
             }
             assigned.put(add.reader(), new TreeMap<>());
             distances.put(add.reader(), Long.MAX_VALUE);
+            deadLetterStream = add.deadLetterStream().or(() -> deadLetterStream);
         }
 
         private void removeReader(RemoveReader remove) {

@@ -101,7 +101,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
         this.environment = new ServerGroupEnvironment(resources, group, id);
         PositionLog log = new PositionLog();
         this.lanes = new LaneScheduler<>(resources, serializer, readerOptions, log, this, this::onDataDeleted);
-        this.dispatcher = dispatchers.create(environment, new LaneSegmentSource<>(lanes, log), id);
+        this.dispatcher = dispatchers.create(environment, new LaneSegmentSource<>(lanes, log, this.group), id);
         this.member = new GroupMember(environment, this.group, id, options, dispatcher, this);
     }
 
@@ -124,13 +124,9 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     void rejoin(GroupSubscription<?, ?> previous, Predicate<String> isOwnSession) {
         mayReplace = isOwnSession;
         Future<Void> previousLeft = previous.left.future();
-        prerequisite = () -> {
-            Promise<Void> delayed = Promise.promise();
-            var unused = loop.schedule(REJOIN_DELAY, delayed::complete);
-            return delayed.future()
-                    .compose(elapsed -> previousLeft)
-                    .onSuccess(done -> resources.groupMembers().putIfAbsent(qualifiedName(), replacer));
-        };
+        prerequisite = () -> loop.delay(REJOIN_DELAY)
+                .compose(elapsed -> previousLeft)
+                .onSuccess(done -> resources.groupMembers().putIfAbsent(qualifiedName(), replacer));
         begin();
     }
 

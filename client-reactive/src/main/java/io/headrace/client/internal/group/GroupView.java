@@ -1,27 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.ReaderGroup.Distribution;
-import io.headrace.client.ReaderGroup.Member;
-import io.headrace.client.ReaderGroup.PendingCheckpoint;
-import io.headrace.client.ReaderGroup.Session;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /** Derives user-facing views from the group state. */
 public final class GroupView {
@@ -34,49 +23,6 @@ public final class GroupView {
     static List<String> membersNamed(GroupState state, String name) {
         return state.assigned().keySet().stream()
                 .filter(id -> id.equals(name) || MemberId.nameOf(id).equals(name))
-                .toList();
-    }
-
-    public static SortedSet<String> readers(GroupState state) {
-        return names(state.assigned().keySet());
-    }
-
-    private static SortedSet<String> names(Collection<String> ids) {
-        return ids.stream().map(MemberId::nameOf).collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    public static List<Member> members(GroupState state) {
-        List<Member> members = new ArrayList<>();
-        state.assigned()
-                .forEach((id, offsets) -> members.add(new Member(
-                        MemberId.nameOf(id),
-                        MemberId.parse(id)
-                                .map(parsed -> new Session(parsed.timeout(), SegmentBalancer.heartbeatTime(state, id))),
-                        offsets)));
-        members.sort(Comparator.comparing(Member::name));
-        return members;
-    }
-
-    public static Distribution distribution(GroupState state) {
-        SortedMap<String, Integer> segments = new TreeMap<>();
-        assignments(state).forEach((reader, names) -> segments.put(reader, names.size()));
-        return new Distribution(segments, state.unassigned().size());
-    }
-
-    /** A Pravega reader can join under the name of a member with a session, in which case the two are merged. */
-    public static SortedMap<String, SortedSet<String>> assignments(GroupState state) {
-        SortedMap<String, SortedSet<String>> segments = new TreeMap<>();
-        state.assigned().forEach((id, offsets) -> segments.computeIfAbsent(MemberId.nameOf(id), name -> new TreeSet<>())
-                .addAll(offsets.keySet()));
-        return segments;
-    }
-
-    public static List<PendingCheckpoint> pendingCheckpoints(GroupState state) {
-        CheckpointState checkpoints = state.checkpoints();
-        return checkpoints.names().stream()
-                .filter(name -> !checkpoints.isComplete(name) && !CheckpointState.isSilent(name))
-                .map(name -> new PendingCheckpoint(
-                        name, names(checkpoints.waiting().getOrDefault(name, Collections.emptySortedSet()))))
                 .toList();
     }
 

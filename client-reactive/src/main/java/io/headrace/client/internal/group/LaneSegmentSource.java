@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.DeadLetter;
 import io.headrace.client.Event;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.read.LaneScheduler;
@@ -8,7 +9,7 @@ import io.headrace.client.internal.read.PositionLog;
 import java.util.function.Consumer;
 
 /** Reads a member's segments from the server, with one lane for each. Confined to the event loop. */
-record LaneSegmentSource<T>(LaneScheduler<T> lanes, PositionLog log) implements SegmentSource<T> {
+record LaneSegmentSource<T>(LaneScheduler<T> lanes, PositionLog log, String group) implements SegmentSource<T> {
 
     @Override
     public void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished) {
@@ -50,6 +51,10 @@ record LaneSegmentSource<T>(LaneScheduler<T> lanes, PositionLog log) implements 
 
     @Override
     public void emitNext(Consumer<Event<T>> emitter) {
-        lanes.emitNext(emitter);
+        lanes.emitNext(event -> {
+            if (DeadLetter.replayedFor(event).orElse(group).equals(group)) {
+                emitter.accept(event);
+            }
+        });
     }
 }

@@ -31,6 +31,9 @@ final class MemberAssignment {
     /** After this time, a member takes unassigned segments beyond its quota, because their taker may have failed. */
     private static final Duration UNCLAIMED_TIMEOUT = Duration.ofSeconds(1);
 
+    /** The members of a large group react later, and their appends take turns. */
+    private static final Duration UNCLAIMED_TIMEOUT_PER_MEMBER = Duration.ofMillis(20);
+
     private static final class OwnedSegment {
         boolean isFinished;
         boolean isReleasing;
@@ -201,9 +204,9 @@ final class MemberAssignment {
 
     /** An acquisition clears the segment's progress, so a member that honors the progress stores it again. */
     private void acquire(GroupUpdate update, String segment) {
-        SegmentProgress progress = update.state().progressIn(segment);
+        SegmentProgress progress = dispatcher.inherit(update.state().progressIn(segment));
         update.add(new AcquireSegment(id, segment));
-        if (!progress.isEmpty() && !dispatcher.needsCheckpoints()) {
+        if (!progress.isEmpty()) {
             addProgress(update, Map.of(segment, progress));
         }
     }
@@ -214,6 +217,16 @@ final class MemberAssignment {
         }
     }
 
+    /** Returns whether a commit would change the given state. */
+    boolean hasUnstoredProgress(GroupState state) {
+        return !state.segmentsOf(id).isEmpty()
+                && !(processedOffsets(state).equals(state.segmentsOf(id))
+                        && state.lastRead()
+                                .entrySet()
+                                .containsAll(reportedOffsets(state).entrySet())
+                        && changedProgress(state).isEmpty());
+    }
+
     /** Returns the progress in the assigned segments that the given state does not contain yet. */
     Map<String, SegmentProgress> changedProgress(GroupState state) {
         return changedProgress(state, state.segmentsOf(id).keySet());
@@ -221,10 +234,10 @@ final class MemberAssignment {
 
     private Map<String, SegmentProgress> changedProgress(GroupState state, Collection<String> segments) {
         Map<String, SegmentProgress> changed = new TreeMap<>();
+        int maxEntries = SegmentProgress.maxEntries(Math.max(1, state.lastRead().size()));
         for (String segment : segments) {
             if (owned.containsKey(segment)) {
-                SegmentProgress progress =
-                        dispatcher.progress(segment, SegmentProgress.maxEntries(state.segmentCount()));
+                SegmentProgress progress = dispatcher.progress(segment, maxEntries);
                 if (!progress.equals(state.progressIn(segment))) {
                     changed.put(segment, progress);
                 }
@@ -244,9 +257,10 @@ final class MemberAssignment {
                     ? unassigned.subList(0, SegmentBalancer.toAcquire(state, id))
                     : List.of();
         }
+        Duration timeout = UNCLAIMED_TIMEOUT.plus(
+                UNCLAIMED_TIMEOUT_PER_MEMBER.multipliedBy(state.assigned().size()));
         long unclaimed = unassigned.stream()
-                .filter(segment ->
-                        nanos - unassignedSinceNanos.getOrDefault(segment, nanos) >= UNCLAIMED_TIMEOUT.toNanos())
+                .filter(segment -> nanos - unassignedSinceNanos.getOrDefault(segment, nanos) >= timeout.toNanos())
                 .count();
         int missing = SegmentBalancer.quota(state, id) - state.segmentsOf(id).size();
         return unassigned.stream()

@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.codecs.wire.SessionAttribute;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -11,8 +13,10 @@ import java.util.regex.Pattern;
  * Identifies one session of a reader. The group state stores it as {@code name~timeoutMillis~session}. Reader names
  * cannot contain a tilde, so these IDs differ from those of readers without a session, such as the Pravega client's.
  *
+ * <p>A leading zero in the session marks a member that consults leases. Version 0.3.0 accepts such IDs, but never writes them.
+ *
  * @param name the name that the application chose
- * @param session a random number that distinguishes sessions with the same name
+ * @param session a random number that distinguishes sessions with the same name; see {@link #newSession}
  */
 record MemberId(String name, Duration timeout, long session) {
 
@@ -20,6 +24,25 @@ record MemberId(String name, Duration timeout, long session) {
 
     /** The upper half of all commit writer IDs: "headrace" in ASCII. */
     private static final long COMMIT_WRITER_PREFIX = 0x6865616472616365L;
+
+    /** Returns a random session number. It leaves room for the leading zero, even after many increments. */
+    static long newSession(Random random) {
+        return random.nextLong() >>> 5;
+    }
+
+    /** Returns whether an ID from the group state has a session. Faster than {@link #parse}. */
+    static boolean hasSession(String id) {
+        return id.indexOf('~') >= 0;
+    }
+
+    /** Returns whether an ID from the group state belongs to a member that renews and consults leases. */
+    static boolean usesLeases(String id) {
+        return id.startsWith("~0", id.lastIndexOf('~'));
+    }
+
+    UUID leaseAttribute(boolean isRenewal) {
+        return new SessionAttribute(isRenewal, (int) timeout.toMillis(), session).id();
+    }
 
     /** Parses an ID from the group state. Returns empty for a reader without a session. */
     static Optional<MemberId> parse(String id) {
@@ -44,6 +67,6 @@ record MemberId(String name, Duration timeout, long session) {
 
     @Override
     public String toString() {
-        return name + '~' + timeout.toMillis() + '~' + Long.toHexString(session);
+        return name + '~' + timeout.toMillis() + "~0" + Long.toHexString(session);
     }
 }

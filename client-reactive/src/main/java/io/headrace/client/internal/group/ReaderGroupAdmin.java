@@ -5,26 +5,26 @@ import io.headrace.client.Checkpoint;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
-import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
-import io.headrace.client.internal.ClientErrors;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.revision.SharedState;
+import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
-import io.reactivex.rxjava3.core.SingleEmitter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,6 @@ import org.slf4j.LoggerFactory;
 /** Administers a reader group without joining it. Confined to the event loop. */
 public final class ReaderGroupAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderGroupAdmin.class);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final LoopResources resources;
     private final String scope;
@@ -134,9 +133,36 @@ public final class ReaderGroupAdmin {
         return shared.fetch();
     }
 
-    public Future<ReaderGroup.Snapshot> snapshot() {
-        return shared.fetch((state, revision) -> new ReaderGroup.Snapshot(
-                state.config().id(), revision, GroupView.assignments(state), GroupView.lastCheckpoint(state)));
+    /** Fetches the state and the members' leases. */
+    public Future<ReaderGroupDescription> describe() {
+        return shared.fetch().compose(state -> {
+            Map<String, Instant> heartbeats = new HashMap<>();
+            List<Future<?>> lookups = new ArrayList<>();
+            for (String member : state.assigned().keySet()) {
+                MemberId.parse(member)
+                        .ifPresent(id -> lookups.add(remainingLeaseMillis(id).onSuccess(remaining -> {
+                            Optional<Instant> time = remaining > 0
+                                    ? Optional.of(
+                                            Instant.now().plusMillis(remaining).minus(id.timeout()))
+                                    : SegmentBalancer.heartbeatTime(state, member);
+                            time.ifPresent(known -> heartbeats.put(member, known));
+                        })));
+            }
+            return Future.all(lookups).map(new GroupSnapshot(state, shared.revision(), heartbeats));
+        });
+    }
+
+    private Future<Long> remainingLeaseMillis(MemberId id) {
+        return shared.attribute(id.leaseAttribute(false));
+    }
+
+    /** See {@code ReaderGroup.changes}. Thread-safe. */
+    public Flowable<ReaderGroupDescription> changes() {
+        return snapshots().cast(ReaderGroupDescription.class);
+    }
+
+    private Flowable<GroupSnapshot> snapshots() {
+        return GroupChangeSubscription.of(resources, new StreamName(scope, group));
     }
 
     /**
@@ -158,21 +184,19 @@ public final class ReaderGroupAdmin {
         Promise<SortedSet<String>> result = Promise.promise();
         ClientLoop.Cancellable closeHook =
                 resources.loop().addCloseHook(() -> result.tryFail(ClientLoop.closedError()));
-        watchSessions(new SessionMonitor(), new TreeSet<>(), result);
+        watchSessions(new SessionMonitor(this::remainingLeaseMillis, () -> {}), new TreeSet<>(), result);
         return result.future().onComplete(done -> closeHook.cancel());
     }
 
     private void watchSessions(SessionMonitor sessions, SortedSet<String> removed, Promise<SortedSet<String>> result) {
         List<String> expired = new ArrayList<>();
         shared.fetch()
-                .compose(fetched -> {
-                    sessions.observe(fetched, System.nanoTime(), System.currentTimeMillis());
-                    return shared.update(state -> {
-                        expired.clear();
-                        expired.addAll(sessions.expired(state));
-                        return ReaderRemoval.records(state, expired, Map.of());
-                    });
-                })
+                .compose(fetched -> sessions.observeAll(fetched, System.nanoTime(), System.currentTimeMillis()))
+                .compose(observed -> shared.update(state -> {
+                    expired.clear();
+                    expired.addAll(sessions.expired(state));
+                    return ReaderRemoval.records(state, expired, Map.of());
+                }))
                 .onComplete(
                         state -> {
                             expired.forEach(id -> removed.add(MemberId.nameOf(id)));
@@ -180,7 +204,7 @@ public final class ReaderGroupAdmin {
                                 var unused = resources
                                         .loop()
                                         .schedule(
-                                                SessionMonitor.POLL_INTERVAL,
+                                                SessionMonitor.SUSPECT_INTERVAL,
                                                 () -> watchSessions(sessions, removed, result));
                             } else {
                                 result.tryComplete(removed);
@@ -206,39 +230,13 @@ public final class ReaderGroupAdmin {
                 .mapEmpty();
     }
 
-    /** Waits until all readers have passed a checkpoint. Polling stops when the subscriber cancels. */
+    /** Waits until all readers have passed a checkpoint. Thread-safe. */
     public Single<Checkpoint> awaitCheckpoint(String name) {
-        ClientLoop loop = resources.loop();
-        return loop.createSingle(emitter -> {
-            boolean isScheduled = loop.execute(() -> {
-                ClientLoop.Cancellable closeHook =
-                        loop.addCloseHook(() -> emitter.tryOnError(ClientLoop.closedError()));
-                emitter.setCancellable(() -> loop.execute(closeHook::cancel));
-                poll(name, emitter);
-            });
-            if (!isScheduled) {
-                emitter.tryOnError(ClientLoop.closedError());
-            }
-        });
-    }
-
-    private void poll(String name, SingleEmitter<Checkpoint> emitter) {
-        if (emitter.isDisposed()) {
-            return;
-        }
-        shared.fetch()
-                .compose(state -> state.checkpoints().isComplete(name)
-                        ? result(name, state).map(Optional::of)
-                        : Future.succeededFuture(Optional.<Checkpoint>empty()))
-                .onComplete(
-                        result -> {
-                            if (result.isPresent()) {
-                                ClientLoop.invokeSafely(emitter::onSuccess, result.get());
-                            } else {
-                                var unused = resources.loop().schedule(POLL_INTERVAL, () -> poll(name, emitter));
-                            }
-                        },
-                        cause -> ClientLoop.invokeSafely(emitter::tryOnError, ClientErrors.of(cause)));
+        return snapshots()
+                .map(GroupSnapshot::state)
+                .filter(state -> state.checkpoints().isComplete(name))
+                .firstOrError()
+                .flatMap(state -> resources.loop().single(() -> result(name, state)));
     }
 
     private Future<Checkpoint> result(String name, GroupState state) {

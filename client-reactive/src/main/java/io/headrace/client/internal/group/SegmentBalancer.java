@@ -31,8 +31,7 @@ final class SegmentBalancer {
 
     /** Returns whether all members have sessions, and therefore balance by {@link #quota}. */
     static boolean hasOnlySessions(GroupState state) {
-        return state.assigned().keySet().stream()
-                .allMatch(reader -> MemberId.parse(reader).isPresent());
+        return state.assigned().keySet().stream().allMatch(MemberId::hasSession);
     }
 
     /**
@@ -57,8 +56,8 @@ final class SegmentBalancer {
     static long nextDistance(GroupState state, String reader, long millis) {
         long previous = distance(state, reader);
         OptionalLong others = state.assigned().keySet().stream()
-                .filter(other -> !state.segmentsOf(other).isEmpty()
-                        && MemberId.parse(other).isEmpty())
+                .filter(other ->
+                        !MemberId.hasSession(other) && !state.segmentsOf(other).isEmpty())
                 .mapToLong(other -> distance(state, other))
                 .max();
         if (others.isPresent() && others.getAsLong() == GroupState.MIN_DISTANCE) {

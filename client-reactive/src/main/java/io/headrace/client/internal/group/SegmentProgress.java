@@ -13,10 +13,11 @@ import java.util.TreeMap;
  * @param offset the offset of the first unprocessed event
  * @param processed the end offset of each range of processed events, by start offset
  * @param failures the number of failed attempts, by event offset
+ * @param owners the number of consecutive owners that have not advanced, including the current one; see {@link CrashGuard}
  */
-public record SegmentProgress(long offset, NavigableMap<Long, Long> processed, NavigableMap<Long, Integer> failures) {
-
-    public static final SegmentProgress NONE = new SegmentProgress(0, new TreeMap<>(), new TreeMap<>());
+public record SegmentProgress(
+        long offset, NavigableMap<Long, Long> processed, NavigableMap<Long, Integer> failures, int owners) {
+    public static final SegmentProgress NONE = new SegmentProgress(0, new TreeMap<>(), new TreeMap<>(), 0);
 
     /** Bounds the size of a commit. An entry typically takes 2 to 6 bytes. */
     private static final int MAX_SEGMENT_ENTRIES = 1 << 13;
@@ -35,7 +36,12 @@ public record SegmentProgress(long offset, NavigableMap<Long, Long> processed, N
     }
 
     boolean isEmpty() {
-        return processed.isEmpty() && failures.isEmpty();
+        return processed.isEmpty() && failures.isEmpty() && owners == 0;
+    }
+
+    SegmentProgress withOwners(int count) {
+        SegmentProgress changed = new SegmentProgress(offset, processed, failures, count);
+        return changed.isEmpty() ? NONE : changed;
     }
 
     boolean isProcessed(long eventOffset) {
@@ -79,7 +85,9 @@ public record SegmentProgress(long offset, NavigableMap<Long, Long> processed, N
         }
 
         SegmentProgress build(long offset) {
-            return processed.isEmpty() && failures.isEmpty() ? NONE : new SegmentProgress(offset, processed, failures);
+            return processed.isEmpty() && failures.isEmpty()
+                    ? NONE
+                    : new SegmentProgress(offset, processed, failures, 0);
         }
     }
 }

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.NotFoundException;
-import io.headrace.client.SealedException;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
@@ -10,35 +8,37 @@ import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.headrace.client.internal.revision.RevisionLog;
-import io.headrace.client.internal.revision.SharedState;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The environment of a member that is connected to a server. Confined to the event loop. */
 final class ServerGroupEnvironment implements GroupEnvironment {
 
-    private static final long COMPACTION_THRESHOLD_BYTES = 512 << 10;
-
-    /** Staggers the members, so that they do not all attempt the same compaction. */
-    private static final int COMPACT_ONE_IN = 20;
+    /** Keeps the ticks of processes on one machine apart, because their appends would conflict. */
+    private static final long TICK_PHASE_NANOS = ThreadLocalRandom.current().nextLong();
 
     private final LoopResources resources;
     private final StreamName group;
-    private final SharedState<GroupState, GroupRecord> shared;
+    private final MemberId id;
 
-    /** Appends to the same segment as {@link #shared}, under the session's commit writer ID. */
+    /** Appends to the state segment under the session's commit writer ID. */
     private final RevisionLog commits;
 
     private final GroupSuccessorResolver successors;
 
+    private @Nullable GroupReplica replica;
+    private Runnable releaseReplica = () -> {};
+
     ServerGroupEnvironment(LoopResources resources, StreamName group, MemberId id) {
         this.resources = resources;
         this.group = group;
-        this.shared = GroupModel.createReplica(resources, group.scope(), group.name());
+        this.id = id;
         this.commits = new RevisionLog(
                 resources, GroupModel.stateStream(group.scope(), group.name()), MemberId.commitWriter(id.session()));
         this.successors = new GroupSuccessorResolver(resources);
@@ -70,26 +70,50 @@ final class ServerGroupEnvironment implements GroupEnvironment {
     }
 
     @Override
+    public Duration untilNextTick(Duration period) {
+        // Timers are rounded down to milliseconds, and must not fire before the tick.
+        return period.minusNanos(Math.floorMod(nanoTime() + TICK_PHASE_NANOS, period.toNanos()))
+                .plusMillis(1);
+    }
+
+    @Override
+    public void follow(GroupReplica.Observer observer) {
+        replica = GroupReplica.acquire(resources, group, observer);
+        releaseReplica = () -> replica().release(observer);
+    }
+
+    private GroupReplica replica() {
+        return Objects.requireNonNull(replica);
+    }
+
+    @Override
+    public GroupState current() {
+        return replica().shared().current();
+    }
+
+    @Override
     public Future<GroupState> fetch() {
-        return nameGroupIfMissing(shared.fetch());
+        return replica().fetch();
+    }
+
+    @Override
+    public Future<Boolean> renewSession() {
+        return replica().renewSession(id);
+    }
+
+    @Override
+    public Future<Long> remainingLeaseMillis(MemberId member) {
+        return replica().shared().attribute(member.leaseAttribute(false));
     }
 
     @Override
     public Future<GroupState> update(Function<GroupState, List<GroupRecord>> changes) {
-        return nameGroupIfMissing(shared.update(changes));
+        return replica().update(changes);
     }
 
     @Override
     public Future<GroupState> commit(Function<GroupState, List<GroupRecord>> changes) {
-        return nameGroupIfMissing(shared.update(changes, commits));
-    }
-
-    /** The original error names the group's internal stream. */
-    private Future<GroupState> nameGroupIfMissing(Future<GroupState> result) {
-        return result.recover(cause -> Future.failedFuture(
-                cause instanceof NotFoundException || cause instanceof SealedException
-                        ? new NotFoundException("reader group " + group + " does not exist", cause)
-                        : cause));
+        return replica().update(changes, commits);
     }
 
     @Override
@@ -104,10 +128,7 @@ final class ServerGroupEnvironment implements GroupEnvironment {
 
     @Override
     public Future<Void> compactIfDue() {
-        return shared.bytesSinceCompaction() > COMPACTION_THRESHOLD_BYTES
-                        && ThreadLocalRandom.current().nextInt(COMPACT_ONE_IN) == 0
-                ? shared.compact()
-                : Future.succeededFuture();
+        return replica().compactIfDue();
     }
 
     @Override
@@ -122,12 +143,12 @@ final class ServerGroupEnvironment implements GroupEnvironment {
 
     @Override
     public Future<Void> completeReset() {
-        return new GroupResetter(resources, group, shared).resolveInterrupted();
+        return new GroupResetter(resources, group, replica().shared()).resolveInterrupted();
     }
 
-    /** Fails pending writes. */
+    /** Stops following the state, and fails pending commits. */
     void close() {
-        shared.close();
+        releaseReplica.run();
         commits.close();
     }
 }

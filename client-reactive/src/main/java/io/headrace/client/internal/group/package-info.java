@@ -7,18 +7,20 @@
  * unknown record types, so sessions and commits are expressed in the records that it already understands.
  *
  * <p><b>Sessions.</b> A member joins under a {@link io.headrace.client.internal.group.MemberId} that is never reused and
- * contains its session timeout. Its heartbeat is an {@code UpdateDistance} record with a new value. Each member
- * watches the others with a {@link io.headrace.client.internal.group.SessionMonitor} and removes those that fall silent,
- * so a session does not depend on any server process. A member writes only if its ID is still in the state, which
- * fences a zombie. It also stops delivering events after half the timeout without a successful heartbeat, before any
- * observer can remove it.
+ * contains its session timeout. Each of its appends contains a heartbeat: an {@code UpdateDistance} record with a new
+ * value. In between, it renews a lease in the memory of the state segment's owner, so an idle member writes nothing. It appends
+ * heartbeats instead if the server keeps no leases, or if another member does not consult them. Each member watches its
+ * successor with a {@code SessionMonitor}, and removes it once both have been silent for the timeout. A member writes only if
+ * its ID is still in the state, which fences a zombie. It also stops delivering events before any observer can remove it; see
+ * {@code MemberLease}.
  *
  * <p><b>Commits.</b> A {@code PassCheckpoint} record for a checkpoint that does not exist only updates the member's
  * offsets. Members use it to store their position, at which the next owner of a segment resumes. An additional
  * revision, which other clients skip, holds the {@link io.headrace.client.internal.group.SegmentProgress} beyond that
  * position. Every acquisition clears it, and only a member that honors it stores it again.
  *
- * <p><b>Members.</b> A {@link io.headrace.client.internal.group.GroupMember} polls the state and writes all due changes
+ * <p><b>Members.</b> The members on one event loop share a {@code GroupReplica}, which follows the state with a waiting
+ * read. A {@link io.headrace.client.internal.group.GroupMember} reacts to it, and writes all due changes
  * in one append. Its {@link io.headrace.client.internal.group.EventDispatcher} delivers the events and decides when they
  * count as processed: on acknowledgement ({@code DeliveryDispatcher}, with the pure {@code DeliveryWindow}) or at a
  * checkpoint ({@code CheckpointDispatcher}). A segment is released or completed only when none of its events is being

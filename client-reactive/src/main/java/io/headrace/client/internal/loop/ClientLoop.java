@@ -210,6 +210,13 @@ public final class ClientLoop {
         return () -> context.owner().cancelTimer(id);
     }
 
+    /** Returns a future that succeeds after {@code delay}, or never if the loop closes first. */
+    public Future<Void> delay(Duration delay) {
+        Promise<Void> elapsed = Promise.promise();
+        var unused = schedule(delay, elapsed::complete);
+        return elapsed.future();
+    }
+
     /** Creates the client's standard retry backoff, from 10 ms to 500 ms. */
     public static Backoff newBackoff() {
         return new Backoff(10, 500);

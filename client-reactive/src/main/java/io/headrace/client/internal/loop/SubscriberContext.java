@@ -2,10 +2,12 @@
 package io.headrace.client.internal.loop;
 
 import io.headrace.client.internal.vertx.ApplicationContexts;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableObserver;
 import io.reactivex.rxjava3.core.SingleObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.vertx.core.Context;
+import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -67,6 +69,22 @@ public final class SubscriberContext {
         } else if (!trySchedule(() -> ClientLoop.invokeSafely(Runnable::run, task))) {
             task.run();
         }
+    }
+
+    /**
+     * On a virtual-thread context, subscribes to {@code source} in a task of its own. Otherwise, a call of {@code await}
+     * would also suspend the signals that are queued behind it.
+     */
+    public Completable allowAwait(Completable source) {
+        if (context == null || context.threadingModel() != ThreadingModel.VIRTUAL_THREAD) {
+            return source;
+        }
+        return Completable.create(started -> {
+                    if (!trySchedule(started::onComplete)) {
+                        started.onComplete();
+                    }
+                })
+                .andThen(source);
     }
 
     /** Returns an observer that signals {@code observer} on this context. */

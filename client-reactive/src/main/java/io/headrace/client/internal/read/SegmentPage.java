@@ -42,6 +42,19 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         return reader.done.future();
     }
 
+    /**
+     * Waits for at least one event at {@code from}. The page is empty at the end of a sealed segment. Must be called on the
+     * event loop.
+     *
+     * @return a promise that the caller may fail to stop waiting
+     */
+    public static Promise<SegmentPage> await(LoopResources resources, String segment, long from, int maxEventBytes) {
+        PageReader reader = new PageReader(resources, segment, from, Long.MAX_VALUE, maxEventBytes, 1);
+        reader.done.future().onFailure(cause -> reader.fetcher.close());
+        reader.fetcher.read(READ_BYTES);
+        return reader.done;
+    }
+
     private static final class PageReader implements SegmentFetcher.Sink {
         private final int targetBytes;
         private final long from;

@@ -9,10 +9,12 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,6 +43,7 @@ public final class RevisionLog {
     private final UUID writerId;
     private @Nullable String segment;
     private @Nullable RevisionWriter writer;
+    private @Nullable Promise<SegmentPage> tailRead;
 
     public RevisionLog(LoopResources resources, StreamName stream) {
         this(resources, stream, UUID.randomUUID());
@@ -57,6 +60,9 @@ public final class RevisionLog {
     public void close() {
         if (writer != null) {
             writer.close();
+        }
+        if (tailRead != null) {
+            tailRead.tryFail(ClientLoop.closedError());
         }
     }
 
@@ -121,6 +127,14 @@ public final class RevisionLog {
         return withSegment(name -> SegmentPage.read(resources, name, from, to, EventFrames.MAX_EVENT, targetBytes));
     }
 
+    /** Waits for the entries at an offset. Only one call may be pending. The page is empty if the stream is sealed. */
+    Future<SegmentPage> await(long from) {
+        return withSegment(name -> {
+            tailRead = SegmentPage.await(resources, name, from, EventFrames.MAX_EVENT);
+            return tailRead.future();
+        });
+    }
+
     /**
      * Appends an entry if the segment length equals {@code expected}. Completes with the entry's end offset, or empty
      * if the condition failed.
@@ -152,13 +166,17 @@ public final class RevisionLog {
 
     /** Fetches the event number of a writer's last stored entry, or a negative number if it has stored none. */
     public Future<Long> lastEventNumber(UUID anyWriterId) {
-        return withSegment(name -> SegmentOperations.attribute(resources, name, anyWriterId));
+        return attribute(anyWriterId);
+    }
+
+    /** Fetches an attribute of the segment, or {@link Long#MIN_VALUE} if it is not set. */
+    public Future<Long> attribute(UUID id) {
+        return withSegment(name -> SegmentOperations.attribute(resources, name, id));
     }
 
     /** Fetches the marked offset, or empty if no mark is set. */
     public Future<OptionalLong> mark() {
-        return withSegment(name -> SegmentOperations.attribute(resources, name, MARK))
-                .map(value -> value == NO_MARK ? OptionalLong.empty() : OptionalLong.of(value));
+        return attribute(MARK).map(value -> value == NO_MARK ? OptionalLong.empty() : OptionalLong.of(value));
     }
 
     /**
@@ -166,7 +184,12 @@ public final class RevisionLog {
      * differs.
      */
     public Future<Boolean> compareAndSetMark(long expected, long next) {
-        return withSegment(name -> SegmentOperations.updateAttribute(resources, name, MARK, next, expected));
+        return compareAndSetAttribute(MARK, expected, next);
+    }
+
+    /** Like {@link #compareAndSetMark}, for any attribute. */
+    public Future<Boolean> compareAndSetAttribute(UUID id, long expected, long next) {
+        return withSegment(name -> SegmentOperations.updateAttribute(resources, name, id, next, expected));
     }
 
     /** Deletes all entries before {@code offset}. Idempotent. */

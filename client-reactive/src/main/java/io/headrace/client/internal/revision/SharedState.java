@@ -3,6 +3,7 @@ package io.headrace.client.internal.revision;
 
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ProtocolException;
+import io.headrace.client.SealedException;
 import io.headrace.client.StateModel;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
@@ -11,12 +12,14 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.format.StateFrames;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.client.internal.revision.RevisionLog.OffsetRange;
+import io.headrace.codecs.flow.Backoff;
+import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.BiFunction;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedState<S, U> {
     private static final int PAGE_BYTES = 256 << 10;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
 
     private final LoopResources resources;
     private final StreamName stream;
@@ -45,6 +49,9 @@ public final class SharedState<S, U> {
 
     /** The last known mark offset. */
     private long mark;
+
+    /** The queued batch that {@link #updateInBatch} joins, or null if there is none. */
+    private @Nullable UpdateBatch<S, U> openBatch;
 
     /** Creates a replica that is fetched on first use. */
     public SharedState(LoopResources resources, StreamName stream, StateModel<S, U> model) {
@@ -72,6 +79,16 @@ public final class SharedState<S, U> {
         return latest;
     }
 
+    /** Returns the revision of the local state, which is the offset of the next entry, or -1 while it is stale. */
+    public long revision() {
+        return isStale ? -1 : offset;
+    }
+
+    /** See {@link RevisionLog#attribute}. */
+    public Future<Long> attribute(UUID id) {
+        return log.attribute(id);
+    }
+
     /** Returns the number of bytes known to have been written since the last snapshot. */
     public long bytesSinceCompaction() {
         return offset - mark;
@@ -93,9 +110,28 @@ public final class SharedState<S, U> {
         return run(this::catchUp);
     }
 
-    /** Fetches the state and converts it together with its revision, which is the offset of the next entry. */
-    public <R> Future<R> fetch(BiFunction<S, Long, R> converter) {
-        return run(() -> catchUp().map(latest -> converter.apply(latest, offset)));
+    /**
+     * Waits for entries beyond the local state, and applies them. Runs beside the other operations, so the state also stays
+     * current while they wait. Only one call may be pending.
+     */
+    public Future<S> awaitChange() {
+        if (needsFetch()) {
+            return fetch();
+        }
+        return log.await(offset)
+                .compose(
+                        page -> {
+                            if (page.events().isEmpty()) {
+                                return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
+                            }
+                            read(page);
+                            return Future.succeededFuture(current());
+                        },
+                        cause -> cause instanceof TruncatedException ? fetch() : Future.failedFuture(cause));
+    }
+
+    private boolean needsFetch() {
+        return state == null || isStale || offset < 0;
     }
 
     /** Writes the initial state. Completes with false if the stream is already initialized. */
@@ -128,32 +164,77 @@ public final class SharedState<S, U> {
 
     /** Like {@link #update(Function)}, but appends through another writer of the same stream. */
     public Future<S> update(Function<? super S, ? extends List<? extends U>> changes, RevisionLog writer) {
-        long deadlineNanos = System.nanoTime() + resources.options().deadline().toNanos();
-        return run(() -> state == null || isStale || offset < 0
-                ? catchUp().compose(latest -> attempt(changes, writer, deadlineNanos))
-                : attempt(changes, writer, deadlineNanos));
+        UpdateBatch<S, U> batch = new UpdateBatch<>(model);
+        Future<S> result = batch.add(changes);
+        submit(batch, writer);
+        return result;
     }
 
-    private Future<S> attempt(
-            Function<? super S, ? extends List<? extends U>> changes, RevisionLog writer, long deadlineNanos) {
-        S before = current();
-        List<? extends U> updates = changes.apply(before);
-        if (updates.isEmpty()) {
-            return Future.succeededFuture(before);
+    /**
+     * Like {@link #update(Function)}, but shares an append with other waiting calls of this method, and may therefore overtake
+     * other operations. The caller must limit the number of pending calls.
+     */
+    public Future<S> updateInBatch(Function<? super S, ? extends List<? extends U>> changes) {
+        if (openBatch != null) {
+            return openBatch.add(changes);
         }
-        if (System.nanoTime() > deadlineNanos) {
+        UpdateBatch<S, U> batch = new UpdateBatch<>(model);
+        Future<S> result = batch.add(changes);
+        openBatch = batch;
+        submit(batch, log);
+        return result;
+    }
+
+    private void submit(UpdateBatch<S, U> batch, RevisionLog writer) {
+        long deadlineNanos = System.nanoTime() + resources.options().deadline().toNanos();
+        run(() -> {
+                    seal(batch);
+                    Future<?> fetched = needsFetch() ? catchUp() : Future.succeededFuture();
+                    return fetched.compose(
+                            latest -> attempt(batch, writer, deadlineNanos, new Backoff(1, MAX_BACKOFF_MILLIS)));
+                })
+                .onFailure(cause -> {
+                    seal(batch);
+                    batch.fail(cause);
+                });
+    }
+
+    private void seal(UpdateBatch<S, U> batch) {
+        if (batch.equals(openBatch)) {
+            openBatch = null;
+        }
+    }
+
+    private Future<Void> attempt(UpdateBatch<S, U> batch, RevisionLog writer, long deadlineNanos, Backoff backoff) {
+        UpdateBatch.Plan<S> plan = batch.plan(current());
+        if (plan.changes().isEmpty()) {
+            batch.complete(plan);
+            return Future.succeededFuture();
+        }
+        if (System.nanoTime() - deadlineNanos > 0) {
             return Future.failedFuture(new UnavailableException(
                     "update of stream " + stream + " timed out: every attempt conflicted with another writer"));
         }
-        S after = model.applyAll(before, updates);
-        return writer.append(frame(updates), offset).compose(written -> {
+        return writer.append(StateFrames.changes(plan.changes()), offset).compose(written -> {
             if (written.isEmpty()) {
-                return catchUp().compose(fetched -> attempt(changes, writer, deadlineNanos));
+                return resources
+                        .loop()
+                        .delay(backoff.nextWithJitter())
+                        .compose(elapsed -> catchUp())
+                        .compose(fetched -> attempt(batch, writer, deadlineNanos, backoff));
             }
-            state = after;
-            offset = written.get();
-            return Future.succeededFuture(after);
+            onWritten(plan.after(), written.get());
+            batch.complete(plan);
+            return attempt(batch, writer, deadlineNanos, backoff);
         });
+    }
+
+    /** {@link #awaitChange} may already have applied the entry, and later ones. */
+    private void onWritten(S after, long endOffset) {
+        if (endOffset > offset) {
+            state = after;
+            offset = endOffset;
+        }
     }
 
     private byte[] frame(List<? extends U> changes) {
@@ -172,14 +253,15 @@ public final class SharedState<S, U> {
      * concurrently.
      */
     public Future<Void> compact() {
-        return run(() -> catchUp().compose(latest -> {
+        return run(() -> catchUp().compose(fetched -> {
+            S latest = current();
             long start = offset;
             byte[] frame = StateFrames.state(model.states().serialize(latest));
             return log.append(frame, start).compose(written -> {
                 if (written.isEmpty()) {
                     return Future.succeededFuture();
                 }
-                offset = written.get();
+                onWritten(latest, written.get());
                 return log.mark().compose(before -> moveMark(before, start));
             });
         }));
@@ -235,6 +317,9 @@ public final class SharedState<S, U> {
 
     private void read(SegmentPage page) {
         for (SegmentPage.StoredEvent entry : page.events()) {
+            if (entry.nextOffset() - EventFrames.sizeOf(entry.payload()) != offset) {
+                continue; // a concurrent read or write has applied it
+            }
             try {
                 read(entry.payload());
             } catch (RuntimeException e) {

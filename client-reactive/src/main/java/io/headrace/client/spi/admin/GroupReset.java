@@ -14,6 +14,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.ReaderGroupDescription;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -123,7 +124,7 @@ public final class GroupReset {
             return Single.zip(
                             group.configuration(),
                             group.lag(),
-                            group.confirmedCuts(),
+                            group.describe().map(ReaderGroupDescription::confirmedCuts),
                             (settings, lags, cuts) -> new GroupSnapshot(client, settings, lags, cuts))
                     .flatMap(snapshot -> plan(group, snapshot, targetStream, target));
         });

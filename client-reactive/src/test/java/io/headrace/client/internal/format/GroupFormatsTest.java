@@ -89,7 +89,7 @@ final class GroupFormatsTest {
 
     private static PassCheckpoint commitWithProgress() {
         var progress =
-                new SegmentProgress(5, new TreeMap<>(Map.of(15L, 25L, 30L, 130L)), new TreeMap<>(Map.of(25L, 3)));
+                new SegmentProgress(5, new TreeMap<>(Map.of(15L, 25L, 30L, 130L)), new TreeMap<>(Map.of(25L, 3)), 2);
         return new PassCheckpoint("c", "r1", Map.of(), Map.of(SEGMENT, progress));
     }
 
@@ -97,7 +97,14 @@ final class GroupFormatsTest {
     void writesProgressAsAdditionalRevision() {
         assertRecord(
                 commitWithProgress(),
-                "00 08 00 02 00 00000008 0001 63 0002 7231 00 01 0000001d 01" + S + "05 02 0a 0a 05 4064 01 14 03");
+                "00 08 00 02 00 00000008 0001 63 0002 7231 00 01 0000001e 01" + S + "05 02 0a 0a 05 4064 01 14 03 02");
+    }
+
+    @Test
+    void writesDeadLetterStreamAsAdditionalRevision() {
+        assertRecord(
+                new AddReader("r1", Optional.of(StreamName.of("s/d"))),
+                "00 02 00 02 00 00000004 0002 7231 01 00000005 0003 732f64");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
+import io.headrace.client.RetryPolicy;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.format.GroupRecordFormat;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -200,5 +202,29 @@ final class ConsumerLifecycleTest {
         group.clock.runUntil(() -> member.segmentCount() == 0, Duration.ofSeconds(4));
         assertFinalState();
         assertThat(group.duplicates).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HANDLE", "BATCHES", "TRANSFORM"})
+    void deadLettersOnlyEventThatCrashesItsConsumer(Mode mode) {
+        group = new GroupSimulation(1, mode, 2, Duration.ofSeconds(30), OPTIONS.withRetry(RetryPolicy.attempts(3)));
+        AtomicInteger crashes = new AtomicInteger();
+        group.handler = event -> {
+            if (event == 70) {
+                crashes.incrementAndGet();
+                group.members.get(0).kill();
+            }
+            return new Call(5, false);
+        };
+        write(500);
+
+        for (int i = 0; i < 10 && group.members.isEmpty(); i++) {
+            group.start("a");
+            group.clock.runFor(Duration.ofSeconds(30));
+        }
+
+        assertThat(group.deadLetters).containsExactly(70);
+        assertThat(crashes).hasValueBetween(4, 5);
+        assertFinalState();
     }
 }

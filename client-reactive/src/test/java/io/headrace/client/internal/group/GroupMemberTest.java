@@ -16,7 +16,9 @@ import io.headrace.client.internal.group.GroupSimulation.Mode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -136,7 +138,7 @@ final class GroupMemberTest {
                 .isInstanceOf(UnavailableException.class)
                 .asString()
                 .contains("expired");
-        assertThat(GroupView.readers(state())).containsExactly("a", "b");
+        assertThat(state().assigned().keySet()).map(MemberId::nameOf).containsExactly("a", "b");
     }
 
     @Test
@@ -172,7 +174,7 @@ final class GroupMemberTest {
                 new AcquireSegment("pravega", state().unassigned().firstKey())));
         group.start("a");
         group.clock.runFor(MINUTE.multipliedBy(5));
-        assertThat(GroupView.readers(state())).containsExactly("a", "pravega");
+        assertThat(state().assigned().keySet()).map(MemberId::nameOf).containsExactly("a", "pravega");
         assertThat(state().unassigned()).isEmpty();
     }
 
@@ -285,5 +287,46 @@ final class GroupMemberTest {
         assertThat(state().checkpoints().offsets().values())
                 .extracting(Map::size)
                 .containsExactly(4, 4);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Mode.class)
+    void appendsNothingAndMakesLinearRequestsWhileIdle(Mode mode) {
+        group = create(mode, 4, Duration.ofSeconds(30));
+        IntStream.range(0, 40).forEach(i -> group.start("m" + i));
+        write(100);
+        group.clock.runFor(MINUTE.multipliedBy(2));
+        long appends = group.server.appendCount();
+        group.server.requestCount = 0;
+
+        group.server.failOver();
+        group.clock.runFor(Duration.ofSeconds(100));
+
+        assertThat(group.server.appendCount()).isEqualTo(appends);
+        assertThat(group.server.requestCount).isLessThan(40 * 100);
+        assertThat(state().assigned()).hasSize(40);
+    }
+
+    @Test
+    void expiresManyMembersWithinOneTimeout() {
+        Member survivor = group.start("a");
+        List<Member> others =
+                IntStream.range(0, 40).mapToObj(i -> group.start("m" + i)).toList();
+        group.clock.runFor(MINUTE);
+
+        others.forEach(Member::kill);
+
+        group.clock.runUntil(() -> state().assigned().keySet().equals(Set.of(survivor.id)), Duration.ofSeconds(13));
+    }
+
+    @Test
+    void storesHeartbeatsForMemberOfPreviousVersion() {
+        Member member = startAndAwait("a", 4);
+        group.server.append(List.of(new AddReader("old~600000~5f3a9c1e")));
+
+        for (int i = 0; i < 30; i++) {
+            Long before = state().distances().get(member.id);
+            group.clock.runUntil(() -> !state().distances().get(member.id).equals(before), Duration.ofSeconds(3));
+        }
     }
 }

@@ -99,7 +99,10 @@ final class GroupSimulation {
                         .withCheckpointInterval(checkpointInterval)
                         .withRetention(ReaderGroupConfiguration.Retention.BY_CHECKPOINT));
         stream.onChanged = () -> members.forEach(Member::onItemAvailable);
-        server.onUpdated = this::checkPositions;
+        server.onUpdated = state -> {
+            checkPositions(state);
+            members.forEach(member -> member.checkLease(state));
+        };
     }
 
     /** Starts a process with one member. */
@@ -182,9 +185,10 @@ final class GroupSimulation {
         private int running;
         private boolean isTurnScheduled;
         private boolean isDone;
+        private boolean wasOnline;
 
         private Member(String name, SimulatedProcess process, long clockSkewMillis, Set<String> ownSessions) {
-            MemberId memberId = new MemberId(name, options.sessionTimeout(), random.nextLong());
+            MemberId memberId = new MemberId(name, options.sessionTimeout(), MemberId.newSession(random));
             this.name = name;
             this.id = memberId.toString();
             this.process = process;
@@ -302,6 +306,22 @@ final class GroupSimulation {
             onItemAvailable();
         }
 
+        /** Verifies that a member is not expired while it may start calls. */
+        private void checkLease(GroupState group) {
+            if (wasOnline && !isDone && GroupView.membersNamed(group, name).isEmpty()) {
+                assertThat(member.hasLease(client.nanoTime()))
+                        .as("%s has a lease at its expiry", id)
+                        .isFalse();
+            }
+            wasOnline = group.isOnline(id);
+        }
+
+        /** Removes the member as an operator would. */
+        void markOffline() {
+            wasOnline = false;
+            server.append(ReaderRemoval.records(server.state(), id, Map.of()));
+        }
+
         int segmentCount() {
             return server.state().segmentsOf(id).size();
         }
@@ -327,6 +347,7 @@ final class GroupSimulation {
                 isDone = true;
                 calls.dispose();
                 member.leave(member::resumeOffsets).onComplete(left -> {
+                    client.close();
                     members.remove(this);
                     afterLeaving.run();
                 });

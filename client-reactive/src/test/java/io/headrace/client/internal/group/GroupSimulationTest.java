@@ -53,6 +53,7 @@ final class GroupSimulationTest {
                 random.nextInt(200) == 0 ? Call.NEVER : random.nextInt(100),
                 event % 37 == 0 || random.nextInt(10) == 0);
         simulation.server.faultRate = setup.nextInt(3) * 0.003;
+        simulation.server.keepsLeases = setup.nextInt(4) > 0;
         int maxQueueMillis = setup.nextInt(2) * 300;
         simulation.queueMillis = () -> random.nextInt(1 + maxQueueMillis);
         double keyedShare = List.of(0.0, 0.9, 1.0, 1.0).get(setup.nextInt(4));
@@ -94,11 +95,12 @@ final class GroupSimulationTest {
             case 11 -> member.leave();
             case 12 -> simulation.server.downUntilMillis = now + random.nextInt(12_000);
             case 13, 14, 15 -> simulation.stream.scale(random);
-            case 16 -> simulation.server.append(ReaderRemoval.records(simulation.server.state(), member.id, Map.of()));
+            case 16 -> member.markOffline();
             case 17 -> simulation.server.append(List.of(new CreateCheckpoint("c" + step)));
             case 18 -> simulation.server.append(List.of(new CreateCheckpoint(CheckpointState.silentName("s" + step))));
             case 19, 20 -> member.close();
             case 21 -> simulation.server.append(List.of(new GroupRecord.SetUpdating(random.nextBoolean())));
+            case 22 -> simulation.server.failOver();
             default -> {}
         }
     }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +55,15 @@ final class SimulatedServer {
 
     long downUntilMillis;
 
+    /** False for a Pravega server. */
+    boolean keepsLeases = true;
+
+    long requestCount;
+
+    private final Map<Long, Long> renewedAtMillis = new HashMap<>();
+    private final Set<Client> followers = new LinkedHashSet<>();
+    private long ownedSinceMillis;
+
     private final SimulatedClock clock;
     private final Random random;
     private final SimulatedStream stream;
@@ -76,6 +86,16 @@ final class SimulatedServer {
         return latest.state;
     }
 
+    long appendCount() {
+        return latest.version;
+    }
+
+    /** Moves the state segment to an owner that knows no leases. */
+    void failOver() {
+        renewedAtMillis.clear();
+        ownedSinceMillis = clock.millis();
+    }
+
     int preparedCount() {
         return prepared.size();
     }
@@ -88,15 +108,21 @@ final class SimulatedServer {
         }
         latest = new Snapshot(state, latest.version + 1);
         onUpdated.accept(state);
+        List.copyOf(followers).forEach(Client::completeTailRead);
+    }
+
+    private long delayMillis() {
+        long delay = random.nextDouble() < faultRate ? random.nextInt(15_000) : 1 + random.nextInt(5);
+        return Math.max(delay, downUntilMillis - clock.millis());
     }
 
     /** Runs a request on the server, even if the caller dies or gives up in the meantime. */
     <R> Future<R> call(SimulatedProcess caller, Supplier<R> request) {
+        requestCount++;
         Promise<R> response = Promise.promise();
         Cancellable deadline =
                 clock.schedule(caller, DEADLINE_MILLIS, () -> response.tryFail(new UnavailableException("timed out")));
-        long delay = random.nextDouble() < faultRate ? random.nextInt(15_000) : 1 + random.nextInt(5);
-        clock.schedule(Math.max(delay, downUntilMillis - clock.millis()), () -> {
+        clock.schedule(delayMillis(), () -> {
             R result = request.get();
             if (random.nextDouble() >= faultRate) {
                 var unused = clock.schedule(caller, 1 + random.nextInt(5), () -> {
@@ -117,6 +143,8 @@ final class SimulatedServer {
         private Snapshot replica = latest;
         private Future<?> queue = Future.succeededFuture();
         private long lastCommitNumber;
+        private Runnable onChanged = () -> {};
+        private boolean isClosed;
 
         Client(SimulatedProcess process, long session, long clockSkewMillis) {
             this.process = process;
@@ -158,9 +186,61 @@ final class SimulatedServer {
         }
 
         private Future<GroupState> catchUp() {
-            return call(process, () -> latest).map(snapshot -> {
-                replica = snapshot;
-                return snapshot.state;
+            return call(process, () -> latest).map(this::advance);
+        }
+
+        private GroupState advance(Snapshot snapshot) {
+            replica = snapshot.version > replica.version ? snapshot : replica;
+            return snapshot.state;
+        }
+
+        @Override
+        public Duration untilNextTick(Duration period) {
+            return period.minusMillis((clock.millis() + session) % period.toMillis());
+        }
+
+        @Override
+        public void follow(GroupReplica.Observer observer) {
+            onChanged = observer::onStateChanged;
+            followers.add(this);
+        }
+
+        private void completeTailRead() {
+            followers.remove(this);
+            Snapshot read = latest;
+            var unused = clock.schedule(process, delayMillis(), () -> {
+                advance(read);
+                onChanged.run();
+                if (!isClosed && followers.add(this) && latest.version > read.version) {
+                    completeTailRead();
+                }
+            });
+        }
+
+        void close() {
+            isClosed = true;
+        }
+
+        @Override
+        public GroupState current() {
+            return replica.state;
+        }
+
+        @Override
+        public Future<Boolean> renewSession() {
+            return call(process, () -> {
+                        renewedAtMillis.put(session, clock.millis());
+                        return latest;
+                    })
+                    .map(this::advance)
+                    .map(keepsLeases);
+        }
+
+        @Override
+        public Future<Long> remainingLeaseMillis(MemberId member) {
+            return call(process, () -> {
+                long silence = clock.millis() - renewedAtMillis.getOrDefault(member.session(), ownedSinceMillis);
+                return keepsLeases ? Math.max(0, member.timeout().toMillis() - silence) : Long.MIN_VALUE;
             });
         }
 
@@ -194,12 +274,9 @@ final class SimulatedServer {
                         commitNumbers.merge(session, number, Math::max);
                         return Optional.of(latest);
                     })
-                    .compose(written -> {
-                        written.ifPresent(snapshot -> replica = snapshot);
-                        return written.isPresent()
-                                ? Future.succeededFuture(replica.state)
-                                : catchUp().compose(fetched -> attempt(changes, isCommit));
-                    });
+                    .compose(written -> written.isPresent()
+                            ? Future.succeededFuture(advance(written.get()))
+                            : catchUp().compose(fetched -> attempt(changes, isCommit)));
         }
 
         @Override

@@ -343,9 +343,10 @@ public sealed interface StreamCommand {
      * Lists this partition's reader groups across all scopes, in name order. Reply:
      * {@link StreamReply.ReaderGroupNames}.
      *
+     * @param after the last name of the previous page as {@code scope/group}, or empty for the first page
      * @param limit the maximum number of names to return
      */
-    record ListReaderGroups(int limit) implements StreamCommand {
+    record ListReaderGroups(String after, int limit) implements StreamCommand {
         /** Returns an empty string: the caller selects the partition. */
         @Override
         public String scope() {

@@ -355,9 +355,8 @@ public sealed interface StreamReply {
      * The reader groups of a partition.
      *
      * @param names the names as {@code scope/group}, up to the requested limit
-     * @param count the total number of groups
      */
-    record ReaderGroupNames(List<String> names, int count) implements StreamReply {}
+    record ReaderGroupNames(List<String> names) implements StreamReply {}
 
     enum UpdateReaderGroupStatus {
         SUCCESS,

@@ -2,8 +2,10 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.DeadLetter;
+import io.headrace.client.DeadLetterStream;
 import io.headrace.client.DeadLetterStream.ReplayResult;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.ReplayOptions;
 import io.headrace.client.StreamName;
 import io.headrace.server.cli.session.CommandSubject;
@@ -74,7 +76,7 @@ final class DeadLetterCommands {
             name = "replay",
             description = {
                 "Writes the pending dead letters back to the streams that they came from.",
-                "Every reader group of those streams reads them again. Progress is stored in the reader group"
+                "Only the group that failed reads them again. Progress is stored in the reader group"
                         + " STREAM-replay-0, so the next replay continues where this one stops."
             })
     static void replay(
@@ -84,16 +86,20 @@ final class DeadLetterCommands {
                     StreamName target,
             @Option(names = "--limit", paramLabel = "N", description = "Stops after this many events.") @Nullable
                     Long limit,
+            @Option(names = "--letter", paramLabel = "POINTER", description = "Replays only this letter.") @Nullable
+                    String letter,
             @Option(names = "--skip-invalid", description = "Passes over events that are not dead letters.")
                     boolean skipInvalid)
             throws InterruptedException {
         ReplayOptions options = ReplayOptions.defaults()
                 .withLimit(limit == null ? Long.MAX_VALUE : limit)
                 .withSkipInvalid(skipInvalid);
-        connection.run(target == null ? CommandSubject.stream(stream) : null, session -> {
-            ReplayResult result = session.client()
-                    .deadLetters(stream)
-                    .replay(target == null ? options : options.withTarget(target))
+        connection.run(target == null && letter == null ? CommandSubject.stream(stream) : null, session -> {
+            DeadLetterStream letters = session.client().deadLetters(stream);
+            ReplayOptions targeted = target == null ? options : options.withTarget(target);
+            ReplayResult result = (letter == null
+                            ? letters.replay(targeted)
+                            : letters.replay(EventPointer.parse(letter), targeted))
                     .blockingGet();
             session.printer()
                     .printResult(
@@ -104,6 +110,21 @@ final class DeadLetterCommands {
                             "replayed " + Units.events(result.replayed()) + " from " + stream
                                     + (result.skipped() == 0 ? "" : " and skipped " + Units.count(result.skipped()))
                                     + (result.isComplete() ? "" : "; stopped at the limit"));
+        });
+    }
+
+    @Command(name = "discard", description = "Excludes a dead letter from listings and replays.")
+    static void discard(
+            @Mixin ServerOptions connection,
+            @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream,
+            @Parameters(paramLabel = "POINTER", description = "The letter's pointer, as shown by list.") String letter)
+            throws InterruptedException {
+        connection.run(null, session -> {
+            session.client()
+                    .deadLetters(stream)
+                    .discard(EventPointer.parse(letter))
+                    .blockingAwait();
+            session.printer().printResult(new OutputRow().with("discarded", letter), "discarded " + letter);
         });
     }
 }

@@ -2,12 +2,13 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.ReaderGroup;
-import io.headrace.client.ReaderGroup.Member;
-import io.headrace.client.ReaderGroup.PendingCheckpoint;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.ReaderGroupDescription;
+import io.headrace.client.admin.ReaderGroupDescription.Member;
+import io.headrace.client.admin.ReaderGroupDescription.PendingCheckpoint;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.GroupName;
@@ -51,9 +52,10 @@ final class GroupDescription {
 
     OutputRow row() {
         ReaderGroupConfiguration settings = group.configuration().blockingGet();
-        List<Member> members = group.members().blockingGet();
+        ReaderGroupDescription description = group.describe().blockingGet();
+        List<Member> members = description.members();
         members.forEach(member -> member.offsets().keySet().forEach(segment -> readers.put(segment, member.name())));
-        group.confirmedCuts().blockingGet().values().forEach(cut -> cut.offsets()
+        description.confirmedCuts().values().forEach(cut -> cut.offsets()
                 .forEach((id, offset) -> committed.put(
                         SegmentName.of(cut.stream().scope(), cut.stream().name(), id)
                                 .qualified(),
@@ -86,11 +88,11 @@ final class GroupDescription {
                         members.stream().map(GroupDescription::memberRow).toList())
                 .with("segments", segments)
                 .with("missing", missing)
-                .with("pendingCheckpoints", pendingCheckpointRows());
+                .with("pendingCheckpoints", pendingCheckpointRows(description));
     }
 
     private static OutputRow memberRow(Member member) {
-        Optional<Instant> heartbeat = member.session().flatMap(ReaderGroup.Session::lastHeartbeat);
+        Optional<Instant> heartbeat = member.session().flatMap(ReaderGroupDescription.Session::lastHeartbeat);
         String age = heartbeat
                 .map(time -> Units.seconds(secondsSince(time)) + " ago")
                 .orElse(member.session().isPresent() ? "unknown" : "sends none");
@@ -145,9 +147,9 @@ final class GroupDescription {
         return seconds == null ? "unknown" : Units.seconds(seconds);
     }
 
-    private List<OutputRow> pendingCheckpointRows() {
+    private static List<OutputRow> pendingCheckpointRows(ReaderGroupDescription description) {
         List<OutputRow> rows = new ArrayList<>();
-        for (PendingCheckpoint checkpoint : group.pendingCheckpoints().blockingGet()) {
+        for (PendingCheckpoint checkpoint : description.pendingCheckpoints()) {
             checkpoint
                     .waitingFor()
                     .forEach(reader -> rows.add(new OutputRow()

@@ -387,7 +387,10 @@ final class ConsoleIT {
             page.click("Dead letters");
             page.awaitText("<b>no address</b>");
 
+            page.navigate("#/");
+            page.awaitText("Stream post/failed has pending dead letters.");
             page.navigate("#/groups/post/sorting");
+            page.awaitText("Dead letters are pending in post/failed.");
             page.click("Remove a reader");
             page.click("Remove reader");
             sorter.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);

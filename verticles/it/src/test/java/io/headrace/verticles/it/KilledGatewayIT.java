@@ -45,7 +45,7 @@ final class KilledGatewayIT {
             ReaderGroup group = client.readerGroups("shop").group("g");
             try (TestWebSocketPeer first = join(server, "first")) {
                 first.send(message("ack", "g").put("delivery", first.nextJson().getString("delivery")));
-                eventually(() -> group.confirmedCuts().blockingGet().values().stream()
+                eventually(() -> group.describe().blockingGet().confirmedCuts().values().stream()
                         .anyMatch(cut -> cut.offsets().getOrDefault(0L, 0L) > 0));
                 server.process().kill();
             }

@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -466,10 +465,9 @@ final class SocketGroupTest extends GatewayTest {
     /** Waits until both readers have segments assigned. */
     private void awaitAssignment(int segments) throws InterruptedException {
         eventually(() -> {
-            SortedMap<String, Integer> shares =
-                    group.distribution().blockingGet().segments();
-            return shares.values().stream().mapToInt(Integer::intValue).sum() == segments
-                    && shares.values().stream().allMatch(share -> share > 0)
+            var shares = group.describe().blockingGet().assignments().values();
+            return shares.stream().mapToInt(Set::size).sum() == segments
+                    && shares.stream().noneMatch(Set::isEmpty)
                     && shares.size() == 2;
         });
     }

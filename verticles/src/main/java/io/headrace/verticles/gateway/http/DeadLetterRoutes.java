@@ -4,6 +4,9 @@ package io.headrace.verticles.gateway.http;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.client.DeadLetterStream;
+import io.headrace.client.DeadLetterStream.ReplayResult;
+import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReplayOptions;
 import io.headrace.client.StreamName;
@@ -15,16 +18,19 @@ import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 
 /** HTTP routes that list and replay dead letters. Confined to the gateway's event loop. */
 public final class DeadLetterRoutes {
     private static final String DEAD_LETTERS = "/v1/scopes/:scope/streams/:stream/dead-letters";
+    private static final String LETTER = "letter";
     private static final int MAX_LISTED = 100;
 
     /** Letters are written one at a time, and a request must finish within a minute. */
@@ -56,6 +62,8 @@ public final class DeadLetterRoutes {
         router.get(DEAD_LETTERS, Operation.READ_STREAM).handler(context -> EventRoutes.handle(context, this::list));
         router.post(DEAD_LETTERS + "/replay", Operation.REPLAY_DEAD_LETTERS)
                 .handler(context -> EventRoutes.handle(context, this::replay));
+        router.post(DEAD_LETTERS + "/discard", Operation.REPLAY_DEAD_LETTERS)
+                .handler(context -> EventRoutes.handle(context, this::discard));
     }
 
     private void list(RoutingContext context) {
@@ -67,16 +75,37 @@ public final class DeadLetterRoutes {
     }
 
     private void replay(RoutingContext context) {
-        StreamName stream = EventRoutes.stream(context);
+        handleChange(context, (letters, body) -> {
+            ReplayOptions options = options(context, body);
+            Single<ReplayResult> replayed = body.has(LETTER)
+                    ? letters.replay(EventPointer.parse(body.text(LETTER)), options)
+                    : letters.replay(options);
+            return replayed.map(result -> new JsonObject()
+                    .put("replayed", result.replayed())
+                    .put("skipped", result.skipped())
+                    .put("isComplete", result.isComplete()));
+        });
+    }
+
+    private void discard(RoutingContext context) {
+        handleChange(context, (letters, body) -> {
+            String letter = body.allowOnly(Set.of(LETTER)).text(LETTER);
+            return letters.discard(EventPointer.parse(letter)).toSingleDefault(JsonObject.of("discarded", letter));
+        });
+    }
+
+    private void handleChange(
+            RoutingContext context, BiFunction<DeadLetterStream, JsonBody, Single<JsonObject>> change) {
+        DeadLetterStream letters = client.deadLetters(EventRoutes.stream(context));
         bodyReader
-                .read(context, body -> Future.succeededFuture(options(context, JsonBody.parse(body.toString()))))
-                .compose(options -> replay(context, stream, options))
+                .read(context, body -> Future.succeededFuture(change.apply(letters, JsonBody.parse(body.toString()))))
+                .compose(operation -> run(context, operation))
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json))
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
     private ReplayOptions options(RoutingContext context, JsonBody body) {
-        body.allowOnly(Set.of("to", "limit", "skipInvalid"));
+        body.allowOnly(Set.of("to", "limit", "skipInvalid", LETTER));
         ReplayOptions options = ReplayOptions.defaults()
                 .withLimit(body.has("limit") ? body.number("limit", 1, MAX_REPLAYED) : MAX_REPLAYED)
                 .withSkipInvalid(body.flag("skipInvalid"))
@@ -101,19 +130,14 @@ public final class DeadLetterRoutes {
         HttpAuthHandler.require(context, Operation.WRITE_STREAM.on(stream.scope(), stream.name()));
     }
 
-    private Future<JsonObject> replay(RoutingContext context, StreamName stream, ReplayOptions options) {
+    private Future<JsonObject> run(RoutingContext context, Single<JsonObject> operation) {
         if (!replayPermits.tryAcquire()) {
             throw new ProblemException(
                     429, "this server is already running " + MAX_CONCURRENT_REPLAYS + " replays; retry later");
         }
 
-        Future<JsonObject> done = RxFutureAdapter.toFuture(
-                        loop, client.deadLetters(stream).replay(options))
-                .onComplete(ended -> replayPermits.release())
-                .map(result -> new JsonObject()
-                        .put("replayed", result.replayed())
-                        .put("skipped", result.skipped())
-                        .put("isComplete", result.isComplete()));
+        Future<JsonObject> done =
+                RxFutureAdapter.toFuture(loop, operation).onComplete(ended -> replayPermits.release());
         return HttpAuthHandler.auditChange(context, done);
     }
 }

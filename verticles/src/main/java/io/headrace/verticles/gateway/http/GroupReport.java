@@ -3,13 +3,13 @@ package io.headrace.verticles.gateway.http;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
-import io.headrace.client.ReaderGroup.Member;
-import io.headrace.client.ReaderGroup.PendingCheckpoint;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamLag;
 import io.headrace.client.StreamLag.Deleted;
+import io.headrace.client.admin.ReaderGroupDescription;
+import io.headrace.client.admin.ReaderGroupDescription.Member;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.formats.StreamCursor;
 import io.reactivex.rxjava3.core.Flowable;
@@ -48,21 +48,16 @@ final class GroupReport {
     private GroupReport() {}
 
     static Single<JsonObject> of(HeadraceClient client, ReaderGroup group, InstantSource clock) {
-        return Single.zip(
-                        group.members(),
-                        group.confirmedCuts(),
-                        group.lag(),
-                        group.pendingCheckpoints(),
-                        (members, committed, lags, pending) -> {
-                            List<SegmentRange> unread = lags.values().stream()
-                                    .flatMap(lag -> lag.unread().stream())
-                                    .sorted(Comparator.comparingLong(SegmentRange::length)
-                                            .reversed())
-                                    .toList();
-                            return estimateBacklog(client, unread)
-                                    .map(backlog -> json(group, members, committed, lags, pending, unread, backlog)
-                                            .put("behindSeconds", lagSeconds(lags.values(), clock.instant())));
-                        })
+        return Single.zip(group.describe(), group.lag(), (description, lags) -> {
+                    List<SegmentRange> unread = lags.values().stream()
+                            .flatMap(lag -> lag.unread().stream())
+                            .sorted(Comparator.comparingLong(SegmentRange::length)
+                                    .reversed())
+                            .toList();
+                    return estimateBacklog(client, unread)
+                            .map(backlog -> json(group, description, lags, unread, backlog)
+                                    .put("behindSeconds", lagSeconds(lags.values(), clock.instant())));
+                })
                 .flatMap(json -> json);
     }
 
@@ -97,12 +92,12 @@ final class GroupReport {
 
     private static JsonObject json(
             ReaderGroup group,
-            List<Member> members,
-            SortedMap<String, StreamCut> committed,
+            ReaderGroupDescription description,
             SortedMap<String, StreamLag> lags,
-            List<PendingCheckpoint> pending,
             List<SegmentRange> unread,
             List<UnreadRange> backlog) {
+        List<Member> members = description.members();
+        SortedMap<String, StreamCut> committed = description.confirmedCuts();
         Map<String, String> readers = new HashMap<>();
         members.forEach(member -> member.offsets().keySet().forEach(segment -> readers.put(segment, member.name())));
         JsonArray segments = new JsonArray();
@@ -116,13 +111,15 @@ final class GroupReport {
             }
         });
         JsonArray checkpoints = new JsonArray();
-        pending.forEach(checkpoint -> checkpoints.add(new JsonObject()
-                .put("checkpoint", checkpoint.name())
-                .put("waitingFor", new JsonArray(List.copyOf(checkpoint.waitingFor())))));
+        description
+                .pendingCheckpoints()
+                .forEach(checkpoint -> checkpoints.add(new JsonObject()
+                        .put("checkpoint", checkpoint.name())
+                        .put("waitingFor", new JsonArray(List.copyOf(checkpoint.waitingFor())))));
         JsonObject positions = new JsonObject();
         committed.forEach(
                 (stream, cut) -> positions.put(stream, StreamCursor.of(cut).toString()));
-        return new JsonObject()
+        JsonObject report = new JsonObject()
                 .put("group", group.scope() + "/" + group.name())
                 .put("streams", new JsonArray(List.copyOf(lags.keySet())))
                 .put(
@@ -144,6 +141,10 @@ final class GroupReport {
                 .put("committedPositions", positions)
                 .put("missing", missing)
                 .put("pendingCheckpoints", checkpoints);
+        return description
+                .deadLetterStream()
+                .map(stream -> report.put("deadLetterStream", stream.toString()))
+                .orElse(report);
     }
 
     private static JsonObject json(Member member) {

@@ -137,7 +137,8 @@ final class SplitDiscoverer {
     private Map<String, StreamCut> groupPositions(String scopedName) {
         StreamName name = StreamName.of(scopedName);
         ReaderGroup group = client.readerGroups(name.scope()).group(name.name());
-        Map<String, StreamCut> positions = new TreeMap<>(group.confirmedCuts().blockingGet());
+        Map<String, StreamCut> positions =
+                new TreeMap<>(group.describe().blockingGet().confirmedCuts());
         if (group.configuration().blockingGet().retention() == Retention.BY_USER) {
             positions.putAll(group.releasedCuts().blockingGet());
         }
