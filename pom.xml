@@ -857,6 +857,15 @@
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- Tests use internal packages and libraries that the module descriptors do not name. -->
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -865,6 +874,7 @@
         <configuration>
           <!-- Many tests spend time waiting, so run several JVMs in parallel. -->
           <forkCount>${test.jvms}</forkCount>
+          <useModulePath>false</useModulePath>
           <groups>${test.tags}</groups>
           <!-- Track every buffer for leaks. The paranoid level also records accesses, but takes 50% longer. -->
           <argLine>@{test.agent} -Xmx1g -XX:MaxDirectMemorySize=1g ${test.compilers} ${test.access} -Dio.netty.leakDetection.level=simple -Dio.netty.leakDetection.samplingInterval=1 -Dio.netty.allocator.type=pooled -Djava.net.preferIPv4Stack=true</argLine>

@@ -1,5 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
+import io.headrace.client.StreamRecord;
 import io.headrace.client.ByteStreamReader;
 import io.headrace.client.Event;
 import io.headrace.client.EventReader;
@@ -76,7 +77,7 @@ public final class Peer {
 
     private void transaction(int first, int count) {
         client.writer(stream, Serializers.utf8())
-                .writeExactlyOnce(events(first, count), event -> event.substring(0, 1))
+                .writeAtomically(events(first, count).map(event -> StreamRecord.of(event).withKey(event.substring(0, 1))))
                 .blockingAwait();
     }
 

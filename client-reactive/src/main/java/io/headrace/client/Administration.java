@@ -8,6 +8,7 @@ import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.control.TransactionCalls;
+import io.headrace.client.spi.Successor;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;

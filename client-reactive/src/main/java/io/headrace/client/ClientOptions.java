@@ -11,36 +11,30 @@ import java.util.Optional;
 /**
  * Immutable options for a {@link HeadraceClient}.
  *
- * @param controllers one or more controller addresses, either all {@code tcp://host:port} or all
- *     {@code tls://host:port}; the client fails over to the next if one does not respond
- * @param loops the number of event loops, from 1 to 64; ignored by a client that is created on a Vert.x context, which
- *     uses that context's event loop
- * @param deadline the maximum duration of a call, including retries, before it fails with {@link UnavailableException};
- *     at least 1 ms
- * @param credentials the credentials for servers that require authentication
- * @param trust a PEM file with the CA or server certificates to trust for TLS; if empty, the JVM's trust store is used
- * @param certificate a PEM file with a client certificate and its unencrypted private key (PKCS #8, PKCS #1 or
- *     SEC 1), used to authenticate
- *     instead of credentials; requires TLS
- * @param tracing when a client from {@link HeadraceClient#create} reports spans to the tracer of its Vert.x instance.
- *     With {@code PROPAGATE}, a write is traced if the caller has an active span, and a handler call if the event
- *     carries one.
+ * <p>Build an instance from a factory method and the {@code with} methods. They throw {@link IllegalArgumentException}
+ * for an invalid value.
  */
-public record ClientOptions(
-        List<URI> controllers,
-        int loops,
-        Duration deadline,
-        Optional<Credentials> credentials,
-        Optional<Path> trust,
-        Optional<Path> certificate,
-        TracingPolicy tracing) {
+public final class ClientOptions {
     private static final String TLS = "tls";
     private static final int MAX_LOOPS = 64;
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(60);
 
-    /** @throws IllegalArgumentException if no controller is given or an option is invalid */
-    public ClientOptions {
-        controllers = List.copyOf(controllers);
+    private final List<URI> controllers;
+    private final int loops;
+    private final Duration deadline;
+    private final Optional<Credentials> credentials;
+    private final Optional<Path> trust;
+    private final Optional<Path> certificate;
+    private final TracingPolicy tracing;
+
+    private ClientOptions(
+            List<URI> controllers,
+            int loops,
+            Duration deadline,
+            Optional<Credentials> credentials,
+            Optional<Path> trust,
+            Optional<Path> certificate,
+            TracingPolicy tracing) {
         if (controllers.isEmpty()) {
             throw new IllegalArgumentException("at least one controller address is required");
         }
@@ -57,27 +51,78 @@ public record ClientOptions(
         if (deadline.toMillis() < 1) {
             throw new IllegalArgumentException("deadline must be at least 1 ms, got " + deadline);
         }
+        this.controllers = List.copyOf(controllers);
+        this.loops = loops;
+        this.deadline = deadline;
+        this.credentials = credentials;
+        this.trust = trust;
+        this.certificate = certificate;
+        this.tracing = tracing;
     }
 
-    /** Creates options that propagate existing traces. */
-    public ClientOptions(
-            List<URI> controllers,
-            int loops,
-            Duration deadline,
-            Optional<Credentials> credentials,
-            Optional<Path> trust,
-            Optional<Path> certificate) {
-        this(controllers, loops, deadline, credentials, trust, certificate, TracingPolicy.PROPAGATE);
+    /**
+     * Returns one or more controller addresses, either all {@code tcp://host:port} or all {@code tls://host:port}; the
+     * client fails over to the next if one does not respond.
+     */
+    public List<URI> controllers() {
+        return controllers;
     }
 
-    /** Creates options for servers that do not require authentication. */
-    public ClientOptions(List<URI> controllers, int loops, Duration deadline) {
-        this(controllers, loops, deadline, Optional.empty(), Optional.empty(), Optional.empty());
+    /**
+     * Returns the number of event loops, from 1 to 64; ignored by a client that is created on a Vert.x context, which
+     * uses that context's event loop.
+     */
+    public int loops() {
+        return loops;
+    }
+
+    /**
+     * Returns the maximum duration of a call, including retries, before it fails with {@link UnavailableException}; at
+     * least 1 ms.
+     */
+    public Duration deadline() {
+        return deadline;
+    }
+
+    /** Returns the credentials for servers that require authentication. */
+    public Optional<Credentials> credentials() {
+        return credentials;
+    }
+
+    /**
+     * Returns a PEM file with the CA or server certificates to trust for TLS; if empty, the JVM's trust store is used.
+     */
+    public Optional<Path> trust() {
+        return trust;
+    }
+
+    /**
+     * Returns a PEM file with a client certificate and its unencrypted private key (PKCS #8, PKCS #1 or SEC 1), used
+     * to authenticate instead of credentials; requires TLS.
+     */
+    public Optional<Path> certificate() {
+        return certificate;
+    }
+
+    /**
+     * Returns when a client from {@link HeadraceClient#create} reports spans to the tracer of its Vert.x instance.
+     * With {@code PROPAGATE}, a write is traced if the caller has an active span, and a handler call if the event
+     * carries one.
+     */
+    public TracingPolicy tracing() {
+        return tracing;
     }
 
     /** Returns the default options for the given controllers: two event loops and a one-minute deadline. */
     public static ClientOptions of(URI... controllers) {
-        return new ClientOptions(List.of(controllers), 2, DEFAULT_DEADLINE);
+        return new ClientOptions(
+                List.of(controllers),
+                2,
+                DEFAULT_DEADLINE,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                TracingPolicy.PROPAGATE);
     }
 
     /** Returns a copy with the given number of event loops, from 1 to 64. */

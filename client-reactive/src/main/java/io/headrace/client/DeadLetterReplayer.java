@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.ReplayOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.codecs.name.Names;
@@ -93,8 +95,7 @@ final class DeadLetterReplayer {
 
     private Completable write(Event<byte[]> event, DeadLetter letter, StreamName stream) {
         return Single.defer(() -> target(stream))
-                .flatMap(target ->
-                        target.writer.writeRecord(address(restore(event, target.format), letter, stream, target)))
+                .flatMap(target -> target.writer.write(address(restore(event, target.format), letter, stream, target)))
                 .doOnSuccess(written -> replayed.incrementAndGet())
                 .ignoreElement()
                 .onErrorResumeNext(cause -> Completable.error(

@@ -7,17 +7,10 @@ import io.headrace.client.internal.format.PointerFormat;
  * The permanent address of an event.
  *
  * @param segment the qualified segment name
- * @param offset the byte offset of the event in the segment, or {@link #UNKNOWN_OFFSET}
+ * @param offset the byte offset of the event in the segment
  * @param length the event size in bytes, including the 8-byte header
  */
 public record EventPointer(String segment, long offset, int length) {
-    /** The offset of a durable event that its writer could not locate; see {@link EventWriter#write(String, Object)}. */
-    public static final long UNKNOWN_OFFSET = -1;
-
-    /** Returns whether the offset is known. This is always true for the pointer of an event that was read. */
-    public boolean hasOffset() {
-        return offset != UNKNOWN_OFFSET;
-    }
 
     /** Returns the Pravega-compatible text format, {@code segment:offset-length}. */
     @Override

@@ -187,9 +187,9 @@ public final class EventReader<T> {
      * it has been deleted.
      */
     public Single<StreamRecord<T>> fetchRecord(EventPointer pointer) {
-        if (!pointer.hasOffset()) {
+        if (pointer.offset() < 0) {
             return Single.error(
-                    new IllegalArgumentException("cannot fetch event " + pointer + ": its offset is unknown"));
+                    new IllegalArgumentException("cannot fetch event " + pointer + ": its offset is negative"));
         }
         return StreamSubscription.fetch(resources.get(), pointer, serializer, options);
     }

@@ -3,6 +3,7 @@ package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.write.BatchWrite;
+import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.StreamWriter;
 import io.headrace.client.internal.write.TransactionWriter;
@@ -12,9 +13,7 @@ import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
@@ -62,24 +61,19 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Writes an event to an arbitrary segment and emits its pointer once it is durable. Otherwise behaves like
+     * Writes an event to an arbitrary segment and emits the result once it is durable. Otherwise behaves like
      * {@link #write(String, Object)}.
      */
-    public Single<EventPointer> write(T event) {
+    public Single<WriteResult> write(T event) {
         return SingleWrite.of(writer, null, event, serializer);
     }
 
     /**
-     * Writes an event after all previous events with the same routing key, and emits its pointer once it is durable. Every
+     * Writes an event after all previous events with the same routing key, and emits the result once it is durable. Every
      * subscription writes the event again, serializing it on the subscribing thread. Fails with
      * {@link OverloadedException} if {@link WriterOptions#maxBytesInFlight} would be exceeded.
-     *
-     * <p>If the acknowledgement is lost with its connection, the writer finds the event in the segment. The pointer is
-     * never wrong, but it lacks an offset ({@link EventPointer#hasOffset}) if that search is inconclusive: another writer
-     * stored identical bytes at the same time, more than 32 MiB would have to be searched, or the data can no longer be
-     * read. The offset can also be missing if Pravega or Headrace 0.2 acknowledges interleaved writers.
      */
-    public Single<EventPointer> write(String routingKey, T event) {
+    public Single<WriteResult> write(String routingKey, T event) {
         return SingleWrite.of(writer, routingKey, event, serializer);
     }
 
@@ -87,33 +81,26 @@ public final class EventWriter<T> {
      * Writes a record, using its key as the routing key. Fails with {@link IllegalArgumentException} if the stream's format
      * cannot store the record; the writer remains usable. Otherwise behaves like {@link #write(String, Object)}.
      */
-    public Single<EventPointer> writeRecord(StreamRecord<T> record) {
+    public Single<WriteResult> write(StreamRecord<T> record) {
         return SingleWrite.of(writer, record, serializer);
     }
 
     /**
-     * Writes several records and emits their pointers, in the same order, once all are durable. The batch is not atomic:
+     * Writes several records and emits their results, in the same order, once all are durable. The batch is not atomic:
      * after a failure some records may be stored, but none that follow a rejected one. It counts as one write for
-     * {@link WriterOptions#maxBytesInFlight}. Otherwise behaves like {@link #writeRecord}.
+     * {@link WriterOptions#maxBytesInFlight}. Otherwise behaves like {@link #write(StreamRecord)}.
      */
-    public Single<List<EventPointer>> writeBatch(List<StreamRecord<T>> records) {
+    public Single<List<WriteResult>> writeBatch(List<StreamRecord<T>> records) {
         return BatchWrite.of(writer, List.copyOf(records), serializer);
     }
 
     /**
-     * Writes all records from a publisher; see {@link #writeAll(Publisher, Function)} and {@link #writeRecord}. If a
-     * record is rejected, none of the subsequent ones are written.
+     * Writes all records from a publisher; see {@link #writeAll(Publisher, Function)}. If a record is rejected, none of the
+     * subsequent ones are written.
      */
-    public Completable writeRecords(Publisher<StreamRecord<T>> records) {
-        return writeRecords(records, new AtomicLong());
-    }
-
-    /**
-     * Writes all records from a publisher and counts the durable ones; see
-     * {@link #writeAll(Publisher, Function, AtomicLong)}.
-     */
-    public Completable writeRecords(Publisher<StreamRecord<T>> records, AtomicLong durable) {
-        return WriteSubscriber.ofRecords(records, serializer, writer, durable);
+    public Completable writeAll(Publisher<StreamRecord<T>> records) {
+        return WriteSubscriber.<StreamRecord<T>>of(
+                records, (record, outcome) -> PendingEvent.of(record, serializer, outcome), writer);
     }
 
     /**
@@ -127,24 +114,15 @@ public final class EventWriter<T> {
      * @param routingKey extracts the routing key from an event
      */
     public Completable writeAll(Publisher<? extends T> events, Function<? super T, String> routingKey) {
-        return writeAll(events, routingKey, new AtomicLong());
+        return WriteSubscriber.of(events, routingKey, serializer, writer);
     }
 
     /**
-     * Writes all events from a publisher and counts the durable ones. After a failure the count is a lower bound, and
-     * the durable events are not necessarily a prefix of the input.
-     *
-     * @param routingKey extracts the routing key from an event; may return null to use an arbitrary segment
-     * @param durable incremented each time an event becomes durable
+     * Returns how many of this writer's events have become durable, excluding those in transactions. After a failure this is
+     * a lower bound, and the durable events are not necessarily the first ones.
      */
-    public Completable writeAll(
-            Publisher<? extends T> events, Function<? super T, @Nullable String> routingKey, AtomicLong durable) {
-        return WriteSubscriber.of(events, routingKey, serializer, writer, durable);
-    }
-
-    /** Writes all events from a publisher to arbitrary segments; see {@link #writeAll(Publisher, Function)}. */
-    public Completable writeAll(Publisher<? extends T> events) {
-        return writeAll(events, event -> null, new AtomicLong());
+    public long durableCount() {
+        return writer.durableCount();
     }
 
     /** Begins a transaction: readers see all of its events or none. */
@@ -167,19 +145,12 @@ public final class EventWriter<T> {
      * or if the subscription is disposed while writing. Completes once the events are guaranteed to become visible.
      *
      * <p>If the controller is unreachable for both the commit and the subsequent abort, the outcome is unknown: the
-     * operation fails with {@link UnavailableException}, but the events may have been committed.
+     * operation fails with {@link UnavailableException}, but the events may have been committed. Repeating the call can then
+     * duplicate them; a {@link NumberedWriter} cannot.
      */
-    public Completable writeExactlyOnce(Publisher<? extends T> events, Function<? super T, String> routingKey) {
-        return inTransaction(transaction -> transaction.writeAll(events, routingKey));
-    }
-
-    /** Writes all records from a finite publisher atomically; see {@link #writeExactlyOnce}. */
-    public Completable writeRecordsExactlyOnce(Publisher<StreamRecord<T>> records) {
-        return inTransaction(transaction -> transaction.writeRecords(records));
-    }
-
-    private Completable inTransaction(Function<Transaction<T>, Completable> writes) {
-        return begin().flatMapCompletable(transaction -> writes.apply(transaction)
+    public Completable writeAtomically(Publisher<StreamRecord<T>> records) {
+        return begin().flatMapCompletable(transaction -> transaction
+                .writeAll(records)
                 .andThen(transaction.commit())
                 .onErrorResumeNext(cause -> abortUnlessCommitted(transaction)
                         .flatMapCompletable(

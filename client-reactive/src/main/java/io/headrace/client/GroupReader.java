@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupConsumer;
 import io.reactivex.rxjava3.core.Flowable;
@@ -177,7 +178,7 @@ public final class GroupReader<T> {
 
                     @Override
                     public StreamTransactions transactions(StreamName stream) {
-                        return new StreamTransactions(loopResources, stream);
+                        return new DefaultStreamTransactions(loopResources, stream);
                     }
                 });
     }

@@ -1,8 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoopGroup;
+import io.headrace.client.spi.SegmentReader;
 import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -88,7 +91,7 @@ public final class HeadraceClient implements AutoCloseable {
 
     /** Returns the API for managing a stream's transactions, including those started by other clients. */
     public StreamTransactions transactions(StreamName stream) {
-        return new StreamTransactions(nextResources(), stream);
+        return new DefaultStreamTransactions(nextResources(), stream);
     }
 
     /**
@@ -114,7 +117,7 @@ public final class HeadraceClient implements AutoCloseable {
 
     /** Creates a reader for manually assigned segments, which may belong to different streams. */
     public <T> SegmentReader<T> segmentReader(Serializer<T> serializer, ReaderOptions options) {
-        return new SegmentReader<>(nextResources(), serializer, options);
+        return new DefaultSegmentReader<>(nextResources(), serializer, options);
     }
 
     /** Creates a byte stream writer with default options. The stream must have exactly one segment. */
@@ -160,7 +163,7 @@ public final class HeadraceClient implements AutoCloseable {
 
     /** Returns a handle for listing and replaying the dead letters in a stream, without contacting the server. */
     public DeadLetterStream deadLetters(StreamName stream) {
-        return new DeadLetterStream(nextResources(), stream);
+        return new DefaultDeadLetterStream(nextResources(), stream);
     }
 
     /** Selects the event loop for a new object, round-robin. */

@@ -36,6 +36,7 @@ public final class JsonSerializer<T> implements Serializer<T> {
     }
 
     /** Creates a serializer for the given type, using {@code mapper}. */
+    @SuppressWarnings("exports") // Jackson is optional, and a caller that has a mapper already requires it
     public static <T> JsonSerializer<T> of(Class<T> type, ObjectMapper mapper) {
         return new JsonSerializer<>(mapper.writerFor(type), mapper.readerFor(type));
     }

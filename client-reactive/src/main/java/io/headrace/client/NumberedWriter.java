@@ -60,12 +60,12 @@ public final class NumberedWriter<T> {
     }
 
     /**
-     * Writes an event. Once the event is durable, emits true if it is new or false if it is a duplicate. Fails with
+     * Writes an event. Once the event is durable, emits a result that shows whether it was a duplicate. Fails with
      * {@link OutOfSequenceException} if a sequence number was skipped. The event is serialized on an event loop.
      *
      * @param sequence the previous event's sequence number plus one, from 1 to {@link #MAX_SEQUENCE}
      */
-    public Single<Boolean> write(long sequence, String routingKey, T event) {
+    public Single<WriteResult> write(long sequence, String routingKey, T event) {
         return resources
                 .loop()
                 .single(() -> writer.write(
@@ -76,7 +76,7 @@ public final class NumberedWriter<T> {
      * Writes an event without a routing key. These events are also stored in sequence order; see
      * {@link #write(long, String, Object)}.
      */
-    public Single<Boolean> write(long sequence, T event) {
+    public Single<WriteResult> write(long sequence, T event) {
         return resources.loop().single(() -> writer.write(sequence, StreamRecord.of(serializer.serialize(event))));
     }
 
@@ -84,14 +84,14 @@ public final class NumberedWriter<T> {
      * Writes a record; see {@link #write(long, String, Object)}. If the stream's format cannot store it, this fails with
      * {@link IllegalArgumentException}, the sequence number is not used, and the writer remains usable.
      */
-    public Single<Boolean> writeRecord(long sequence, StreamRecord<T> record) {
+    public Single<WriteResult> write(long sequence, StreamRecord<T> record) {
         return resources.loop().single(() -> writer.write(sequence, PendingEvent.serialize(record, serializer)));
     }
 
     /**
      * Writes records with consecutive sequence numbers, to all segments in parallel. Records with the same key keep their
-     * order, as do records without a key. Once they and all earlier events are durable, emits true for each new record and
-     * false for each duplicate. If one record is invalid, none is written; see {@link #writeRecord}.
+     * order, as do records without a key. Once they and all earlier events are durable, emits a result for each
+     * record. If one record is invalid, none is written; see {@link #write(long, StreamRecord)}.
      *
      * <p>After a failure, a record may be stored although an earlier one with another key is not. <b>Resend all
      * unacknowledged records with the same numbers and keys</b>, in batches of any size. An application that cannot
@@ -99,7 +99,7 @@ public final class NumberedWriter<T> {
      *
      * @param sequence the sequence number of the first record
      */
-    public Single<List<Boolean>> writeBatch(long sequence, List<StreamRecord<T>> records) {
+    public Single<List<WriteResult>> writeBatch(long sequence, List<StreamRecord<T>> records) {
         List<StreamRecord<T>> batch = List.copyOf(records);
         return resources
                 .loop()

@@ -2,6 +2,7 @@
 package io.headrace.client;
 
 import io.headrace.client.admin.ReaderGroupDescription;
+import io.headrace.client.admin.StreamLag;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupView;

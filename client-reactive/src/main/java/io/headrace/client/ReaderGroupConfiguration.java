@@ -4,28 +4,19 @@ package io.headrace.client;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable configuration of a reader group.
  *
- * @param streams the streams to read and their bounds, keyed by {@code scope/stream}; must not be empty
- * @param checkpointInterval the interval between automatic checkpoints, or zero to disable them. Readers of the
- *     Pravega client and {@link GroupReader#eventsAndCheckpoints} hand over segments and move on to successors only at
- *     checkpoints, so an application that uses them without automatic checkpoints must take its own. A group without
- *     Pravega readers skips them while it does not advance.
- * @param refreshInterval how often readers of the Pravega client fetch the group state, at least 1 ms
- * @param maxCheckpoints the maximum number of concurrent checkpoints, at least 1
- * @param retention how the group protects unread data from truncation
+ * <p>Build an instance from a factory method and the {@code with} methods. They throw {@link IllegalArgumentException}
+ * for an invalid value.
  */
-public record ReaderGroupConfiguration(
-        SortedMap<String, Bounds> streams,
-        Duration checkpointInterval,
-        Duration refreshInterval,
-        int maxCheckpoints,
-        Retention retention) {
+public final class ReaderGroupConfiguration {
     private static final Duration DEFAULT_CHECKPOINT_INTERVAL = Duration.ofSeconds(30);
     private static final Duration DEFAULT_REFRESH_INTERVAL = Duration.ofSeconds(3);
     private static final int DEFAULT_MAX_CHECKPOINTS = 3;
@@ -71,12 +62,18 @@ public record ReaderGroupConfiguration(
         }
     }
 
-    /**
-     * @throws IllegalArgumentException if no stream is given, a cut belongs to a different stream, or a value is out of
-     *     range
-     */
-    public ReaderGroupConfiguration {
-        streams = Collections.unmodifiableSortedMap(new TreeMap<>(streams));
+    private final SortedMap<String, Bounds> streams;
+    private final Duration checkpointInterval;
+    private final Duration refreshInterval;
+    private final int maxCheckpoints;
+    private final Retention retention;
+
+    private ReaderGroupConfiguration(
+            SortedMap<String, Bounds> streams,
+            Duration checkpointInterval,
+            Duration refreshInterval,
+            int maxCheckpoints,
+            Retention retention) {
         if (streams.isEmpty()) {
             throw new IllegalArgumentException("reader group must have at least one stream");
         }
@@ -87,6 +84,41 @@ public record ReaderGroupConfiguration(
                             + checkpointInterval + "), maxCheckpoints must be at least 1 (got " + maxCheckpoints
                             + "), refreshInterval must be at least 1 ms (got " + refreshInterval + ")");
         }
+        this.streams = Collections.unmodifiableSortedMap(new TreeMap<>(streams));
+        this.checkpointInterval = checkpointInterval;
+        this.refreshInterval = refreshInterval;
+        this.maxCheckpoints = maxCheckpoints;
+        this.retention = retention;
+    }
+
+    /** Returns the streams to read and their bounds, keyed by {@code scope/stream}; must not be empty. */
+    public SortedMap<String, Bounds> streams() {
+        return streams;
+    }
+
+    /**
+     * Returns the interval between automatic checkpoints, or zero to disable them. Readers of the Pravega client and
+     * {@link GroupReader#eventsAndCheckpoints} hand over segments and move on to successors only at checkpoints, so an
+     * application that uses them without automatic checkpoints must take its own. A group without Pravega readers
+     * skips them while it does not advance.
+     */
+    public Duration checkpointInterval() {
+        return checkpointInterval;
+    }
+
+    /** Returns how often readers of the Pravega client fetch the group state, at least 1 ms. */
+    public Duration refreshInterval() {
+        return refreshInterval;
+    }
+
+    /** Returns the maximum number of concurrent checkpoints, at least 1. */
+    public int maxCheckpoints() {
+        return maxCheckpoints;
+    }
+
+    /** Returns how the group protects unread data from truncation. */
+    public Retention retention() {
+        return retention;
     }
 
     private static void checkBounds(String stream, Bounds bounds) {
@@ -106,8 +138,13 @@ public record ReaderGroupConfiguration(
         for (StreamName stream : streams) {
             all.put(stream.toString(), Bounds.NONE);
         }
+        return of(all);
+    }
+
+    /** Like {@link #of(StreamName...)}, with bounds that are keyed by {@code scope/stream}. */
+    public static ReaderGroupConfiguration of(Map<String, Bounds> streams) {
         return new ReaderGroupConfiguration(
-                all,
+                new TreeMap<>(streams),
                 DEFAULT_CHECKPOINT_INTERVAL,
                 DEFAULT_REFRESH_INTERVAL,
                 DEFAULT_MAX_CHECKPOINTS,
@@ -172,5 +209,27 @@ public record ReaderGroupConfiguration(
     /** Returns a copy with the given retention mode. */
     public ReaderGroupConfiguration withRetention(Retention newRetention) {
         return new ReaderGroupConfiguration(streams, checkpointInterval, refreshInterval, maxCheckpoints, newRetention);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ReaderGroupConfiguration that
+                && streams.equals(that.streams)
+                && checkpointInterval.equals(that.checkpointInterval)
+                && refreshInterval.equals(that.refreshInterval)
+                && maxCheckpoints == that.maxCheckpoints
+                && retention == that.retention;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(streams, checkpointInterval, refreshInterval, maxCheckpoints, retention);
+    }
+
+    @Override
+    public String toString() {
+        return "ReaderGroupConfiguration[streams=" + streams + ", checkpointInterval=" + checkpointInterval
+                + ", refreshInterval=" + refreshInterval + ", maxCheckpoints=" + maxCheckpoints + ", retention="
+                + retention + "]";
     }
 }

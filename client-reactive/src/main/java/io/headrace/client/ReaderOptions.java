@@ -1,25 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.spi.SegmentReader;
+
 /**
  * Immutable options for an {@link EventReader}, {@link GroupReader} or {@link SegmentReader}.
  *
- * @param maxBytesAhead the read-ahead limit in bytes, at least 1,024, divided equally among the segments. Events larger
- *     than a segment's share wait for capacity in a second budget of the same size. Events that exceed that budget are
- *     fetched one at a time.
- * @param maxEventBytes the maximum event size in bytes, non-negative; a larger event fails the reader with
- *     {@link ProtocolException}
- * @param skipTruncated whether to skip data that was truncated before it was read, instead of failing with
- *     {@link TruncatedException}
- * @param maxValueBytes the size in bytes above which an event may be emitted without its value, non-negative. The
- *     application can {@linkplain EventReader#fetch fetch} the value once memory is available. Intended for
- *     applications with a large number of readers.
+ * <p>Build an instance from a factory method and the {@code with} methods. They throw {@link IllegalArgumentException}
+ * for an invalid value.
  */
-public record ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated, int maxValueBytes) {
+public final class ReaderOptions {
     private static final int MIN_BYTES_AHEAD = 1024;
 
-    /** @throws IllegalArgumentException if an option is out of range */
-    public ReaderOptions {
+    private final int maxBytesAhead;
+    private final int maxEventBytes;
+    private final boolean skipTruncated;
+    private final int maxValueBytes;
+
+    private ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated, int maxValueBytes) {
         if (maxBytesAhead < MIN_BYTES_AHEAD) {
             throw new IllegalArgumentException(
                     "maxBytesAhead must be at least " + MIN_BYTES_AHEAD + ", got " + maxBytesAhead);
@@ -28,11 +26,44 @@ public record ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTr
             throw new IllegalArgumentException("maxEventBytes and maxValueBytes must not be negative, got "
                     + Math.min(maxEventBytes, maxValueBytes));
         }
+        this.maxBytesAhead = maxBytesAhead;
+        this.maxEventBytes = maxEventBytes;
+        this.skipTruncated = skipTruncated;
+        this.maxValueBytes = maxValueBytes;
     }
 
-    /** Creates options that always fetch event values. */
-    public ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated) {
-        this(maxBytesAhead, maxEventBytes, skipTruncated, Integer.MAX_VALUE);
+    /**
+     * Returns the read-ahead limit in bytes, at least 1,024, divided equally among the segments. Events larger than a
+     * segment's share wait for capacity in a second budget of the same size. Events that exceed that budget are
+     * fetched one at a time.
+     */
+    public int maxBytesAhead() {
+        return maxBytesAhead;
+    }
+
+    /**
+     * Returns the maximum event size in bytes, non-negative; a larger event fails the reader with {@link
+     * ProtocolException}.
+     */
+    public int maxEventBytes() {
+        return maxEventBytes;
+    }
+
+    /**
+     * Returns whether to skip data that was truncated before it was read, instead of failing with {@link
+     * TruncatedException}.
+     */
+    public boolean skipTruncated() {
+        return skipTruncated;
+    }
+
+    /**
+     * Returns the size in bytes above which an event may be emitted without its value, non-negative. The application
+     * can {@linkplain EventReader#fetch fetch} the value once memory is available. Intended for applications with a
+     * large number of readers.
+     */
+    public int maxValueBytes() {
+        return maxValueBytes;
     }
 
     /**
@@ -40,7 +71,7 @@ public record ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTr
      * and truncation is an error.
      */
     public static ReaderOptions defaults() {
-        return new ReaderOptions(4 << 20, 1 << 30, false);
+        return new ReaderOptions(4 << 20, 1 << 30, false, Integer.MAX_VALUE);
     }
 
     /** Returns a copy with the given read-ahead limit, which must be at least 1,024 bytes. */

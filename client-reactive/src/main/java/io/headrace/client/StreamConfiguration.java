@@ -2,41 +2,76 @@
 package io.headrace.client;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable configuration of a stream.
  *
- * @param scaling how the segment count adapts to load
- * @param retention how much data is retained
- * @param tags labels for looking up streams within a scope
- * @param timestampTimeout how long watermarks wait for a writer that has stopped calling {@link EventWriter#noteTime};
- *     zero disables waiting
- * @param rolloverBytes the chunk size in long-term storage, in bytes, or 0 for the server default; values below 1 MiB
- *     are rounded up
- * @param format what is stored for each event; fixed when the stream is created
+ * <p>Build an instance from a factory method and the {@code with} methods. They throw {@link IllegalArgumentException}
+ * for an invalid value.
  */
-public record StreamConfiguration(
-        ScalingPolicy scaling,
-        RetentionPolicy retention,
-        Set<String> tags,
-        Duration timestampTimeout,
-        long rolloverBytes,
-        StreamFormat format) {
+public final class StreamConfiguration {
 
-    public StreamConfiguration {
-        tags = Set.copyOf(tags);
-    }
+    private final ScalingPolicy scaling;
+    private final RetentionPolicy retention;
+    private final Set<String> tags;
+    private final Duration timestampTimeout;
+    private final long rolloverBytes;
+    private final StreamFormat format;
 
-    /** Creates a configuration with the format {@link StreamFormat#VALUES}. */
-    public StreamConfiguration(
+    private StreamConfiguration(
             ScalingPolicy scaling,
             RetentionPolicy retention,
             Set<String> tags,
             Duration timestampTimeout,
-            long rolloverBytes) {
-        this(scaling, retention, tags, timestampTimeout, rolloverBytes, StreamFormat.VALUES);
+            long rolloverBytes,
+            StreamFormat format) {
+
+        this.scaling = scaling;
+        this.retention = retention;
+        this.tags = Set.copyOf(tags);
+        this.timestampTimeout = timestampTimeout;
+        this.rolloverBytes = rolloverBytes;
+        this.format = format;
+    }
+
+    /** Returns how the segment count adapts to load. */
+    public ScalingPolicy scaling() {
+        return scaling;
+    }
+
+    /** Returns how much data is retained. */
+    public RetentionPolicy retention() {
+        return retention;
+    }
+
+    /** Returns labels for looking up streams within a scope. */
+    public Set<String> tags() {
+        return tags;
+    }
+
+    /**
+     * Returns how long watermarks wait for a writer that has stopped calling {@link EventWriter#noteTime}; zero
+     * disables waiting.
+     */
+    public Duration timestampTimeout() {
+        return timestampTimeout;
+    }
+
+    /**
+     * Returns the chunk size in long-term storage, in bytes, or 0 for the server default; values below 1 MiB are
+     * rounded up.
+     */
+    public long rolloverBytes() {
+        return rolloverBytes;
+    }
+
+    /** Returns what is stored for each event; fixed when the stream is created. */
+    public StreamFormat format() {
+        return format;
     }
 
     /**
@@ -50,7 +85,8 @@ public record StreamConfiguration(
 
     /** Returns a configuration with the given scaling policy, unlimited retention and no tags. */
     public static StreamConfiguration of(ScalingPolicy scaling) {
-        return new StreamConfiguration(scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0);
+        return new StreamConfiguration(
+                scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0, StreamFormat.VALUES);
     }
 
     /** Returns a copy with the given scaling policy. */
@@ -81,5 +117,33 @@ public record StreamConfiguration(
     public StreamConfiguration withTags(String... newTags) {
         return new StreamConfiguration(
                 scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes, format);
+    }
+
+    /** Returns a copy with the given chunk size in bytes, or 0 for the server default. */
+    public StreamConfiguration withRolloverBytes(long bytes) {
+        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, bytes, format);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof StreamConfiguration that
+                && scaling.equals(that.scaling)
+                && retention.equals(that.retention)
+                && tags.equals(that.tags)
+                && timestampTimeout.equals(that.timestampTimeout)
+                && rolloverBytes == that.rolloverBytes
+                && format == that.format;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(scaling, retention, tags, timestampTimeout, rolloverBytes, format);
+    }
+
+    @Override
+    public String toString() {
+        return "StreamConfiguration[scaling=" + scaling + ", retention=" + retention + ", tags=" + tags
+                + ", timestampTimeout=" + timestampTimeout + ", rolloverBytes=" + rolloverBytes + ", format=" + format
+                + "]";
     }
 }

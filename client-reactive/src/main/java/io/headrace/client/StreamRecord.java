@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A value with an optional key, timestamp and headers. Immutable, apart from the value.
  *
  * <pre>{@code
- * Single<EventPointer> written = writer.writeRecord(
+ * Single<WriteResult> written = writer.write(
  *         StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
  * }</pre>
  *

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.TransactionWriter;
@@ -50,19 +51,19 @@ public final class Transaction<T> {
 
     /**
      * Adds an event without a key. Such events are routed by the transaction ID, so they keep their order. Emits the
-     * event once it is durably stored in the transaction.
+     * result once the event is durably stored in the transaction.
      */
-    public Single<T> write(T event) {
-        return Single.defer(() -> writeRecord(StreamRecord.of(event))).map(StreamRecord::value);
+    public Single<WriteResult> write(T event) {
+        return Single.defer(() -> write(StreamRecord.of(event)));
     }
 
     /**
-     * Adds an event after this transaction's previous events with the same routing key. Emits the event once it is
+     * Adds an event after this transaction's previous events with the same routing key. Emits the result once the event is
      * durably stored in the transaction. Fails with {@link ConflictException} if the transaction was aborted.
      */
-    public Single<T> write(String routingKey, T event) {
-        return SingleWrite.of(
-                writer.events(), event, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback));
+    public Single<WriteResult> write(String routingKey, T event) {
+        return SingleWrite.unlocated(
+                writer.events(), callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback));
     }
 
     /**
@@ -74,15 +75,15 @@ public final class Transaction<T> {
     }
 
     /**
-     * Adds a record, and emits it once it is durably stored in the transaction; see {@link EventWriter#writeRecord}.
+     * Adds a record, and emits the result once it is durably stored in the transaction; see {@link EventWriter#write(StreamRecord)}.
      * Records without a key are routed by the transaction ID.
      */
-    public Single<StreamRecord<T>> writeRecord(StreamRecord<T> record) {
-        return SingleWrite.of(writer.events(), record, callback -> pending(record, callback));
+    public Single<WriteResult> write(StreamRecord<T> record) {
+        return SingleWrite.unlocated(writer.events(), callback -> pending(record, callback));
     }
 
-    /** Adds all records from a publisher; see {@link #writeAll} and {@link #writeRecord}. */
-    public Completable writeRecords(Publisher<StreamRecord<T>> records) {
+    /** Adds all records from a publisher; see {@link #writeAll(Publisher, Function)} and {@link #write(StreamRecord)}. */
+    public Completable writeAll(Publisher<StreamRecord<T>> records) {
         return WriteSubscriber.<StreamRecord<T>>of(records, this::pending, writer.events());
     }
 

@@ -9,25 +9,21 @@ import java.util.UUID;
 /**
  * Immutable options for an {@link EventWriter}, {@link NumberedWriter} or {@link ByteStreamWriter}.
  *
- * @param name identifies the writer in {@link EventWriter#noteTime}; may contain letters, digits, dots and hyphens
- * @param maxBytesInFlight the limit on bytes that are accepted but not yet durable, at least 1. Single writes that
- *     exceed it fail with {@link OverloadedException}, although one event is always allowed in flight. Each
- *     {@code writeAll} call may use the full limit independently of other writes, and may exceed it by up to 64 events
- *     if event sizes increase.
- * @param deadline the maximum time for an event to become durable, at least 1 ms. A timeout fails all of the writer's
- *     pending events, to preserve ordering.
- * @param lease how long a transaction stays open after the client stops renewing it, from 10 seconds to 30 days. The
- *     server rejects leases above its own limit, which defaults to 10 minutes.
- * @param stopOnFailure whether an {@link EventWriter} rejects all further events once a pending event has failed, so
- *     that no event is stored after a gap. Other writers and transactions always do.
+ * <p>Build an instance from a factory method and the {@code with} methods. They throw {@link IllegalArgumentException}
+ * for an invalid value.
  */
-public record WriterOptions(
-        String name, long maxBytesInFlight, Duration deadline, Duration lease, boolean stopOnFailure) {
+public final class WriterOptions {
     private static final Duration MIN_LEASE = Duration.ofSeconds(10);
     private static final Duration MAX_LEASE = Duration.ofDays(30);
 
-    /** @throws IllegalArgumentException if the name is invalid or an option is out of range */
-    public WriterOptions {
+    private final String name;
+    private final long maxBytesInFlight;
+    private final Duration deadline;
+    private final Duration lease;
+    private final boolean stopOnFailure;
+
+    private WriterOptions(
+            String name, long maxBytesInFlight, Duration deadline, Duration lease, boolean stopOnFailure) {
         if (!Names.isUserName(name)) {
             throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "writer"));
         }
@@ -41,11 +37,52 @@ public record WriterOptions(
             throw new IllegalArgumentException("lease must be between " + MIN_LEASE.toSeconds() + " and "
                     + MAX_LEASE.toSeconds() + " seconds, got " + lease.toSeconds());
         }
+        this.name = name;
+        this.maxBytesInFlight = maxBytesInFlight;
+        this.deadline = deadline;
+        this.lease = lease;
+        this.stopOnFailure = stopOnFailure;
     }
 
-    /** Creates options for a writer that remains usable after an outage. */
-    public WriterOptions(String name, long maxBytesInFlight, Duration deadline, Duration lease) {
-        this(name, maxBytesInFlight, deadline, lease, false);
+    /**
+     * Returns the name that identifies the writer in {@link EventWriter#noteTime}; may contain letters, digits, dots
+     * and hyphens.
+     */
+    public String name() {
+        return name;
+    }
+
+    /**
+     * Returns the limit on bytes that are accepted but not yet durable, at least 1. Single writes that exceed it fail
+     * with {@link OverloadedException}, although one event is always allowed in flight. Each {@code writeAll} call may
+     * use the full limit independently of other writes, and may exceed it by up to 64 events if event sizes increase.
+     */
+    public long maxBytesInFlight() {
+        return maxBytesInFlight;
+    }
+
+    /**
+     * Returns the maximum time for an event to become durable, at least 1 ms. A timeout fails all of the writer's
+     * pending events, to preserve ordering.
+     */
+    public Duration deadline() {
+        return deadline;
+    }
+
+    /**
+     * Returns how long a transaction stays open after the client stops renewing it, from 10 seconds to 30 days. The
+     * server rejects leases above its own limit, which defaults to 10 minutes.
+     */
+    public Duration lease() {
+        return lease;
+    }
+
+    /**
+     * Returns whether an {@link EventWriter} rejects all further events once a pending event has failed, so that no
+     * event is stored after a gap. Other writers and transactions always do.
+     */
+    public boolean stopOnFailure() {
+        return stopOnFailure;
     }
 
     /**
@@ -53,7 +90,8 @@ public record WriterOptions(
      * lease.
      */
     public static WriterOptions defaults() {
-        return new WriterOptions(UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2));
+        return new WriterOptions(
+                UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2), false);
     }
 
     /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */

@@ -22,27 +22,31 @@ import org.junit.jupiter.api.Test;
  * allowed. Before a release, update the baseline from {@code target/api.txt}, which this test generates.
  */
 final class ApiTest {
+    private static final List<String> API_PACKAGES = List.of("io.headrace.client", "io.headrace.client.admin");
     private static final Path PACKAGE = Path.of("io", "headrace", "client");
 
     @Test
     void preservesPublicApi() throws Exception {
         TreeSet<String> current = new TreeSet<>();
+        for (String api : API_PACKAGES) {
+            collectPackage(api, current);
+        }
+        Files.write(Path.of("target", "api.txt"), current);
+
+        assertThat(current).containsAll(baseline());
+    }
+
+    private void collectPackage(String api, Set<String> current) throws Exception {
         try (DirectoryStream<Path> classes =
-                Files.newDirectoryStream(Path.of("target", "classes").resolve(PACKAGE), "*.class")) {
+                Files.newDirectoryStream(Path.of("target", "classes", api.replace('.', '/')), "*.class")) {
             for (Path file : classes) {
                 String name = file.getFileName().toString().replace(".class", "");
                 if (!name.equals("package-info")) {
                     collectSignatures(
-                            Class.forName(
-                                    "io.headrace.client." + name,
-                                    false,
-                                    getClass().getClassLoader()),
-                            current);
+                            Class.forName(api + '.' + name, false, getClass().getClassLoader()), current);
                 }
             }
         }
-        Files.write(Path.of("target", "api.txt"), current);
-        assertThat(current).containsAll(baseline());
     }
 
     private static List<String> baseline() throws IOException {

@@ -205,7 +205,7 @@ final class ArchitectureTest {
     static final ArchRule CLIENT_API_EXPOSES_NO_TRANSPORT_TYPES = noCodeUnits()
             .that()
             .areDeclaredInClassesThat()
-            .resideInAPackage("io.headrace.client")
+            .resideInAnyPackage("io.headrace.client", "io.headrace.client.admin")
             .and()
             .arePublic()
             .should(new ArchCondition<>("expose a transport type") {

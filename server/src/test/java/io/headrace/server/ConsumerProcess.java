@@ -43,7 +43,7 @@ final class ConsumerProcess {
             ConsumerOptions options = ConsumerOptions.defaults()
                     .withSessionTimeout(Duration.ofSeconds(3))
                     .withCommitInterval(Duration.ofMillis(20))
-                    .withRetry(new RetryPolicy(10, Duration.ofMillis(1), Duration.ofMillis(5)));
+                    .withRetry(RetryPolicy.attempts(10).withDelays(Duration.ofMillis(1), Duration.ofMillis(5)));
             Completable handling = groups.group("handler")
                     .reader(args[1], Serializers.utf8())
                     .with(options.withFailurePolicy(FailurePolicy.deadLetter(DEAD_LETTERS)))
@@ -51,7 +51,7 @@ final class ConsumerProcess {
                         if (isPoison(Integer.parseInt(event.value()))) {
                             throw new IllegalArgumentException("poison");
                         }
-                        return handled.writeRecord(copy(event)).ignoreElement();
+                        return handled.write(copy(event)).ignoreElement();
                     })
                     .completion();
             Completable transforming = groups.group("transformer")

@@ -10,6 +10,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
@@ -168,8 +169,10 @@ final class ManySocketsIT {
             }
             byte[] event = "x".repeat(EVENT_BYTES).getBytes(US_ASCII);
             writing = client.writer(BUSY_STREAM, Serializers.bytes())
-                    .writeAll(
-                            Flowable.fromSupplier(() -> event).repeat().doOnNext(one -> written.addAndGet(one.length)))
+                    .writeAll(Flowable.fromSupplier(() -> event)
+                            .repeat()
+                            .doOnNext(one -> written.addAndGet(one.length))
+                            .map(StreamRecord::of))
                     .subscribe(() -> {}, failure::set);
         }
 

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.Administration;
 import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
-import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -22,6 +21,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Transaction;
+import io.headrace.client.WriteResult;
 import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoopGroup;
@@ -146,7 +146,7 @@ final class MirroredStreamTest {
         assertThat(admin.head(STREAM).blockingGet().offsets()).isEqualTo(Map.of(LOW, START, HIGH, 0L));
 
         EventWriter<String> writer = client.writer(STREAM, Serializers.utf8());
-        Single<EventPointer> early = writer.write("k", "early").cache();
+        Single<WriteResult> early = writer.write("k", "early").cache();
         var subscription = early.subscribe(written -> {}, failure -> {});
         try (StoreClient store = new StoreClient("127.0.0.1:" + server.storePort());
                 StoreClient other = new StoreClient("127.0.0.1:" + server.storePort())) {
@@ -166,7 +166,10 @@ final class MirroredStreamTest {
             assertThat(other.read(AppendSetup.class).requestId()).isEqualTo(7);
         }
         assertThat(client.reader(STREAM, Serializers.utf8())
-                        .fetch(early.timeout(HANG_SECONDS, TimeUnit.SECONDS).blockingGet())
+                        .fetch(early.timeout(HANG_SECONDS, TimeUnit.SECONDS)
+                                .blockingGet()
+                                .pointer()
+                                .orElseThrow())
                         .blockingGet())
                 .isEqualTo("early");
         subscription.dispose();

@@ -5,6 +5,7 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.Header;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.record.RecordTrailer;
 import io.vertx.core.json.JsonArray;
@@ -123,9 +124,14 @@ public final class EventJson {
         return json;
     }
 
-    /** Adds a pointer, unless its offset is unknown. */
+    /** Adds a pointer. */
     public static JsonObject putPointer(JsonObject json, EventPointer pointer) {
-        return pointer.hasOffset() ? json.put(POINTER, pointer.toString()) : json;
+        return json.put(POINTER, pointer.toString());
+    }
+
+    /** Adds the pointer of a written event, if it is known. */
+    public static JsonObject putPointer(JsonObject json, WriteResult result) {
+        return result.pointer().map(pointer -> putPointer(json, pointer)).orElse(json);
     }
 
     /** Estimates the length of an encoded event in characters. The estimate is never too high. */

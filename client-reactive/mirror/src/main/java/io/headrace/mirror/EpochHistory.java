@@ -3,7 +3,7 @@ package io.headrace.mirror;
 
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
+import io.headrace.client.spi.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.endpoint.AsyncRepeater;
 import io.headrace.mirror.endpoint.MirrorSource;

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
-import io.headrace.client.Successor;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.Successor;
 import java.util.List;
 import java.util.Map;
 

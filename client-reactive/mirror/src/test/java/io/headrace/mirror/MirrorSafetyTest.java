@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 final class MirrorSafetyTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
     private static final TableName TABLE = new TableName("other", "table");
-    private static final TableConfiguration SETTINGS = new TableConfiguration(1, 2, 0, 0);
+    private static final TableConfiguration SETTINGS = TableConfiguration.of(1, 2, 0);
 
     private final MirrorLoop loop = MirrorLoop.start();
     private final MirrorTarget origin = archive();

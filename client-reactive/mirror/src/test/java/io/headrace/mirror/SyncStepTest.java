@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
 import io.headrace.client.spi.SegmentBounds;
+import io.headrace.client.spi.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.endpoint.ByteRange;
 import io.headrace.mirror.endpoint.StreamEpoch;

@@ -4,7 +4,6 @@ package io.headrace.client.spi;
 import io.headrace.client.Administration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamIdentity;
-import io.headrace.client.Successor;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.spi;
 
-import io.headrace.client.Successor;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.spi;
 
-import io.headrace.client.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -7,7 +7,8 @@
  *
  * <p>{@link io.headrace.client.spi.ReadFrontier} decides which segment may be read next and whether data was lost.
  * Readers, reader groups, the Flink and Spark connectors and the mirror all use it. Each of them stores positions in its
- * own format and assigns segments in its own way. The classes have no threads and run on the caller's thread.
+ * own format and assigns segments in its own way. {@link io.headrace.client.spi.SegmentReader} reads the assigned segments on
+ * an event loop of the client. The other classes run on the caller's thread.
  *
  * <p>The {@code admin} subpackage resets reader groups and scales streams.
  */

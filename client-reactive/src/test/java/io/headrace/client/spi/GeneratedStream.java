@@ -4,7 +4,6 @@ package io.headrace.client.spi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -4,7 +4,6 @@ package io.headrace.client.spi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -36,6 +36,9 @@ public final class AppendStream {
     private final Map<UUID, Writer> writers = new HashMap<>();
     private @Nullable AppendBlock pending;
 
+    /** Creates the state of a new connection. */
+    public AppendStream() {}
+
     /**
      * A complete append.
      *

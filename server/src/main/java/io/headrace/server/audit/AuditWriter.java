@@ -8,6 +8,7 @@ import io.headrace.client.RetentionPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.codecs.name.Names;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.security.SecretFiles;
@@ -143,7 +144,8 @@ public final class AuditWriter implements AutoCloseable {
             writer = client.writer(STREAM, Serializers.utf8());
             stream = writer;
         }
-        writer.writeAll(Flowable.fromIterable(List.copyOf(inFlight))).blockingAwait();
+        writer.writeAll(Flowable.fromIterable(List.copyOf(inFlight)).map(StreamRecord::of))
+                .blockingAwait();
     }
 
     /** Truncates expired events. A retention policy can limit size or age, but not both. */

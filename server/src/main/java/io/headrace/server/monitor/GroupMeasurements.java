@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.monitor;
 
-import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.StreamLag;
 import io.headrace.server.metrics.Metric;
 import io.headrace.server.metrics.MetricSamples;
 import java.time.Duration;

@@ -45,7 +45,7 @@ final class DeadLetterCommandsTest extends CommandTest {
     private void writeLetters(String origin, String... values) {
 
         client.writer(StreamName.of(failed), Serializers.utf8())
-                .writeRecords(Flowable.fromArray(values).map(value -> StreamRecord.of(value)
+                .writeAll(Flowable.fromArray(values).map(value -> StreamRecord.of(value)
                         .withKey("k")
                         .withTimestamp(TIME)
                         .withHeaders(new DeadLetter(

@@ -16,6 +16,7 @@ import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
@@ -179,18 +180,18 @@ final class BridgeApi {
         }
         return publisher
                 .publishBatch(stream, events)
-                .map(pointers -> published(pointers.stream()
-                        .map(pointer -> EventJson.putPointer(new JsonObject(), pointer))
+                .map(results -> published(results.stream()
+                        .map(result -> EventJson.putPointer(new JsonObject(), result))
                         .toList()));
     }
 
     private Future<JsonObject> appendNumbered(
             ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
-        return producers.publishRequest(producer, first, events).map(areNew -> {
+        return producers.publishRequest(producer, first, events).map(written -> {
             List<JsonObject> results = new ArrayList<>();
-            for (boolean isNew : areNew) {
+            for (WriteResult event : written) {
                 JsonObject result = JsonObject.of("sequence", first + results.size());
-                results.add(isNew ? result : result.put("duplicate", true));
+                results.add(event.isDuplicate() ? result.put("duplicate", true) : result);
             }
             return published(results);
         });

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import io.headrace.client.Successor;
 import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.Successor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

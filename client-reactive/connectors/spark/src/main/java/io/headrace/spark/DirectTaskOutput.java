@@ -23,7 +23,7 @@ final class DirectTaskOutput implements TaskOutput {
 
     @Override
     public Single<?> write(StreamRecord<byte[]> record) {
-        return writer.writeRecord(record);
+        return writer.write(record);
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.client.Successor;
+import io.headrace.client.spi.Successor;
 import io.headrace.connector.SharedClient;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;

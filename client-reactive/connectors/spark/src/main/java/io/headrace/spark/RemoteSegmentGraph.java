@@ -4,7 +4,7 @@ package io.headrace.spark;
 import io.headrace.client.Administration;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
-import io.headrace.client.Successor;
+import io.headrace.client.spi.Successor;
 import io.reactivex.rxjava3.core.Single;
 import java.util.HashMap;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.headrace.spark;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
-import io.headrace.client.StreamTransactions;
 import io.headrace.client.Transaction;
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.connector.ConnectionOptions;
 import io.headrace.connector.SharedClient;
 import java.util.ArrayList;

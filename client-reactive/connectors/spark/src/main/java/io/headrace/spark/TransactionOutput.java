@@ -30,7 +30,7 @@ final class TransactionOutput implements TaskOutput {
 
     @Override
     public Single<?> write(StreamRecord<byte[]> record) {
-        return transaction.writeRecord(record);
+        return transaction.write(record);
     }
 
     @Override

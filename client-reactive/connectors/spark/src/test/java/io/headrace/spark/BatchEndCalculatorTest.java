@@ -4,7 +4,7 @@ package io.headrace.spark;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
+import io.headrace.client.spi.Successor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -80,7 +80,7 @@ final class WritingIT extends SparkTest {
                         .withKey("")
                         .withHeaders(List.of(Header.of("a", "1"), Header.ofNull("a"))));
         CLIENT.writer(from, Serializers.utf8())
-                .writeRecords(Flowable.fromIterable(records))
+                .writeAll(Flowable.fromIterable(records))
                 .blockingAwait();
 
         Dataset<Row> rows = SPARK.read()

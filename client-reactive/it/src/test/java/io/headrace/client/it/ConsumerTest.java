@@ -20,7 +20,6 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.JsonSerializer;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -31,6 +30,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
@@ -56,8 +56,8 @@ import org.junit.jupiter.api.Test;
 /** Tests acknowledgements, handlers, failure policies and exactly-once output against a server. */
 final class ConsumerTest extends GroupTestBase {
 
-    private static final ConsumerOptions TWO_ATTEMPTS =
-            ConsumerOptions.defaults().withRetry(new RetryPolicy(2, Duration.ofMillis(1), Duration.ofMillis(1)));
+    private static final ConsumerOptions TWO_ATTEMPTS = ConsumerOptions.defaults()
+            .withRetry(RetryPolicy.attempts(2).withDelays(Duration.ofMillis(1), Duration.ofMillis(1)));
 
     private static final ConsumerOptions UNORDERED = ConsumerOptions.defaults().withKeyOrder(false);
 
@@ -258,7 +258,7 @@ final class ConsumerTest extends GroupTestBase {
         StreamName dead = records("dead", 1);
         Header trace = Header.of("trace", "t-1");
         client.writer(stream, Serializers.utf8())
-                .writeRecords(Flowable.just("1", "oops", "3")
+                .writeAll(Flowable.just("1", "oops", "3")
                         .map(text -> StreamRecord.of(text).withKey("k").withHeader(trace)))
                 .blockingAwait();
         GroupReader<Integer> reader =

@@ -7,7 +7,6 @@ import io.headrace.client.ByteStreamReader;
 import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
 import io.headrace.client.EventConsumer;
-import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.EventWriter;
 import io.headrace.client.Header;
@@ -15,15 +14,16 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyValueTable;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderOptions;
-import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
-import io.headrace.client.SegmentReader;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
+import io.headrace.client.WriteResult;
+import io.headrace.client.spi.SegmentEvent;
+import io.headrace.client.spi.SegmentReader;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -69,8 +69,8 @@ final class ExamplesTest {
     }
 
     static List<Object> records(EventWriter<String> writer, String order) {
-        Single<EventPointer> written =
-                writer.writeRecord(StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
+        Single<WriteResult> written =
+                writer.write(StreamRecord.of(order).withKey("customer-7").withHeader(Header.of("source", "web")));
         return List.of(written);
     }
 

@@ -15,6 +15,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
@@ -56,7 +57,9 @@ final class FlowControlTest extends ClientTest {
                 .test(10);
         // Write 50 MB while the subscriber requests only ten events.
         client.writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, 50_000).map(i -> new byte[EVENT_BYTES]))
+                .writeAll(Flowable.range(0, 50_000)
+                        .map(i -> new byte[EVENT_BYTES])
+                        .map(StreamRecord::of))
                 .blockingAwait();
         SubscriberAwaiter.await(slow, 10).assertValueCount(10);
         long acknowledgements = 8L << 20;
@@ -74,7 +77,8 @@ final class FlowControlTest extends ClientTest {
     void readsAheadWhenDemandIsLow() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]))
+                .writeAll(
+                        Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]).map(StreamRecord::of))
                 .blockingAwait();
         double before = readCount();
         TestSubscriber<Event<byte[]>> subscriber =
@@ -88,7 +92,8 @@ final class FlowControlTest extends ClientTest {
     void fetchesNextBytesWhileSubscriberHandlesFirstEvent() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]))
+                .writeAll(
+                        Flowable.range(0, 3000).map(i -> new byte[EVENT_BYTES]).map(StreamRecord::of))
                 .blockingAwait();
         double before = readCount();
         Semaphore handled = new Semaphore(0);
@@ -111,7 +116,9 @@ final class FlowControlTest extends ClientTest {
         int bytesAhead = 256 << 10;
         StreamName stream = stream("a", segments);
         client.writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, 4 * segments).map(i -> new byte[eventBytes]))
+                .writeAll(Flowable.range(0, 4 * segments)
+                        .map(i -> new byte[eventBytes])
+                        .map(StreamRecord::of))
                 .blockingAwait();
         long before = storeStats().getLong("bytesSent");
         TestSubscriber<Event<byte[]>> slow = client.reader(stream, Serializers.bytes())
@@ -150,12 +157,14 @@ final class FlowControlTest extends ClientTest {
     /** Writes events at full speed, requesting one event for every {@code writesPerRead} written. */
     private static void writeFullSpeed(
             EventWriter<byte[]> writer, TestSubscriber<Event<byte[]>> slow, int events, int writesPerRead) {
-        writer.writeAll(Flowable.range(1, events).map(i -> {
-                    if (i % writesPerRead == 0) {
-                        slow.request(1);
-                    }
-                    return new byte[EVENT_BYTES];
-                }))
+        writer.writeAll(Flowable.range(1, events)
+                        .map(i -> {
+                            if (i % writesPerRead == 0) {
+                                slow.request(1);
+                            }
+                            return new byte[EVENT_BYTES];
+                        })
+                        .map(StreamRecord::of))
                 .blockingAwait();
     }
 
@@ -259,7 +268,7 @@ final class FlowControlTest extends ClientTest {
         for (int i = 0; i < 10; i++) {
             try (HeadraceClient other = HeadraceClient.connect(server.controller())) {
                 other.writer(stream, Serializers.utf8())
-                        .writeAll(Flowable.just("a", "b", "c"))
+                        .writeAll(Flowable.just("a", "b", "c").map(StreamRecord::of))
                         .blockingAwait();
                 var unused = other.reader(stream, Serializers.utf8())
                         .events()

@@ -86,7 +86,9 @@ final class NumberedBatchTest {
                                 .mapToObj(
                                         i -> StreamRecord.of(i % KEYS + "/" + i).withKey("key-" + i % KEYS))
                                 .toList())
-                .doOnSuccess(areNew -> acknowledged.accumulateAndGet(after + count, Math::max));
+                .doOnSuccess(areNew -> acknowledged.accumulateAndGet(after + count, Math::max))
+                .map(results ->
+                        results.stream().map(result -> !result.isDuplicate()).toList());
     }
 
     /** Replaces up to three adjacent segments, and leaves the others open. */

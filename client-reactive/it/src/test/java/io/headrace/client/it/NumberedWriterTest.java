@@ -59,7 +59,8 @@ final class NumberedWriterTest extends ClientTest {
     }
 
     private static Single<Boolean> write(NumberedWriter<String> writer, long sequence) {
-        return writer.write(sequence, event(sequence).substring(0, 1), event(sequence));
+        return writer.write(sequence, event(sequence).substring(0, 1), event(sequence))
+                .map(result -> !result.isDuplicate());
     }
 
     /** Writes an inclusive range of sequence numbers and returns whether each event was new. */
@@ -89,7 +90,8 @@ final class NumberedWriterTest extends ClientTest {
         assertThat(write(second, 31, 50)).doesNotContain(true);
         assertThat(write(second, 41, 70).subList(10, 30)).doesNotContain(false);
         // Sequence numbers are tracked per producer.
-        assertThat(writer(stream, "q").write(1, "k", "other").blockingGet()).isTrue();
+        assertThat(writer(stream, "q").write(1, "k", "other").blockingGet().isDuplicate())
+                .isFalse();
         List<String> all = new ArrayList<>(readAll(stream));
         assertThat(all.remove("other")).isTrue();
         assertOrder(all, KEYS, 70);
@@ -149,7 +151,8 @@ final class NumberedWriterTest extends ClientTest {
             initialization.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ConflictException.class);
             assertThatThrownBy(() -> earlier.write(11, "k", "earlier").blockingGet())
                     .isInstanceOf(ConflictException.class);
-            assertThat(later.write(11, "k", "later").blockingGet()).isTrue();
+            assertThat(later.write(11, "k", "later").blockingGet().isDuplicate())
+                    .isFalse();
         }
         assertThat(readAll(stream)).hasSize(11).contains("later");
     }
@@ -249,8 +252,10 @@ final class NumberedWriterTest extends ClientTest {
         StreamName stream = stream("a", 2);
         splitUpper(stream);
         NumberedWriter<String> abandoned = writer(stream, "p");
-        assertThat(abandoned.write(1, key(true), "1").blockingGet()).isTrue();
-        assertThat(abandoned.write(2, key(false), "2").blockingGet()).isTrue();
+        assertThat(abandoned.write(1, key(true), "1").blockingGet().isDuplicate())
+                .isFalse();
+        assertThat(abandoned.write(2, key(false), "2").blockingGet().isDuplicate())
+                .isFalse();
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(2);
         admin.scale(stream, Set.of(SegmentName.id(1, 2)), List.of(new KeyRange(0.5, 0.6), new KeyRange(0.6, 0.75)))
                 .blockingAwait();
@@ -261,9 +266,9 @@ final class NumberedWriterTest extends ClientTest {
     void reroutesWhenSegmentIsDeletedBeforeFirstEvent() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
-        assertThat(writer.write(1, key(false), "1").blockingGet()).isTrue();
+        assertThat(writer.write(1, key(false), "1").blockingGet().isDuplicate()).isFalse();
         deleteUpper(stream);
-        assertThat(writer.write(2, key(true), "2").blockingGet()).isTrue();
+        assertThat(writer.write(2, key(true), "2").blockingGet().isDuplicate()).isFalse();
         assertThat(readAll(stream)).containsExactly("2");
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(2);
     }
@@ -272,9 +277,9 @@ final class NumberedWriterTest extends ClientTest {
     void reroutesWhenSegmentIsDeletedBetweenEvents() {
         StreamName stream = stream("a", 2);
         NumberedWriter<String> writer = writer(stream, "p");
-        assertThat(writer.write(1, key(true), "1").blockingGet()).isTrue();
+        assertThat(writer.write(1, key(true), "1").blockingGet().isDuplicate()).isFalse();
         deleteUpper(stream);
-        assertThat(writer.write(2, key(true), "2").blockingGet()).isTrue();
+        assertThat(writer.write(2, key(true), "2").blockingGet().isDuplicate()).isFalse();
         assertThat(readAll(stream)).containsExactly("2");
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(2);
     }
@@ -285,11 +290,13 @@ final class NumberedWriterTest extends ClientTest {
         Duration deadline = Duration.ofSeconds(5);
         NumberedWriter<String> writer = writer(stream, "p", deadline);
         long last = 0;
-        assertThat(writer.write(++last, key(false), "x").blockingGet()).isTrue();
+        assertThat(writer.write(++last, key(false), "x").blockingGet().isDuplicate())
+                .isFalse();
         deleteUpper(stream);
         long endNanos = System.nanoTime() + 2 * deadline.toNanos();
         while (System.nanoTime() < endNanos) {
-            assertThat(writer.write(++last, key(false), "x").blockingGet()).isTrue();
+            assertThat(writer.write(++last, key(false), "x").blockingGet().isDuplicate())
+                    .isFalse();
         }
         // The previous writer was not closed, which simulates a crash.
         assertThat(writer(stream, "p").last().blockingGet()).isEqualTo(last);

@@ -54,7 +54,7 @@ final class PoisonEventTest extends GroupTestBase {
 
     private void writeAndSeal(List<StreamRecord<String>> records) {
         client.writer(input, Serializers.utf8())
-                .writeRecords(Flowable.fromIterable(records))
+                .writeAll(Flowable.fromIterable(records))
                 .andThen(admin.sealStream(input))
                 .blockingAwait();
     }

@@ -18,6 +18,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.server.SubscriberAwaiter;
@@ -280,7 +281,8 @@ final class ReconnectTest {
         AtomicBoolean isInputConsumed = new AtomicBoolean();
         TestObserver<Void> written = writer.writeAll(Flowable.range(1, events)
                         .map(ReconnectTest::numbered)
-                        .doOnComplete(() -> isInputConsumed.set(true)))
+                        .doOnComplete(() -> isInputConsumed.set(true))
+                        .map(StreamRecord::of))
                 .test();
         eventually(() -> isInputConsumed.get() && proxy.discardedBytes() - before >= 12 << 20);
         proxy.disconnectAll();

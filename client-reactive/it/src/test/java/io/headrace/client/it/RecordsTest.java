@@ -17,9 +17,7 @@ import io.headrace.client.JsonSerializer;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.RejectedException;
-import io.headrace.client.SegmentEvent;
 import io.headrace.client.SegmentRange;
-import io.headrace.client.SegmentReader;
 import io.headrace.client.Serializer;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
@@ -28,6 +26,8 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.spi.SegmentEvent;
+import io.headrace.client.spi.SegmentReader;
 import io.headrace.codecs.record.RecordTrailer;
 import io.reactivex.rxjava3.core.Flowable;
 import java.nio.ByteBuffer;
@@ -85,15 +85,15 @@ final class RecordsTest extends ClientTest {
                 client.numberedWriter(stream, "p", Serializers.utf8(), WriterOptions.defaults());
         Transaction<String> transaction = writer.begin().blockingGet();
         for (int i = 0; i < SAMPLES.size(); i++) {
-            writer.writeRecord(SAMPLES.get(i)).ignoreElement().blockingAwait();
-            transaction.writeRecord(SAMPLES.get(i)).ignoreElement().blockingAwait();
+            writer.write(SAMPLES.get(i)).ignoreElement().blockingAwait();
+            transaction.write(SAMPLES.get(i)).ignoreElement().blockingAwait();
         }
         for (int i = 0; i < SAMPLES.size(); i++) {
-            numbered.writeRecord(i + 1, SAMPLES.get(i)).ignoreElement().blockingAwait();
+            numbered.write(i + 1, SAMPLES.get(i)).ignoreElement().blockingAwait();
         }
-        writer.writeRecords(Flowable.fromIterable(SAMPLES)).blockingAwait();
+        writer.writeAll(Flowable.fromIterable(SAMPLES)).blockingAwait();
         Transaction<String> resumed = writer.resume(transaction.id()).blockingGet();
-        resumed.writeRecords(Flowable.fromIterable(SAMPLES))
+        resumed.writeAll(Flowable.fromIterable(SAMPLES))
                 .andThen(resumed.commit())
                 .blockingAwait();
 
@@ -105,7 +105,7 @@ final class RecordsTest extends ClientTest {
     void keepsMetadataWhenMappingAndFetching() {
         StreamName stream = recordStream(1);
         client.writer(stream, Serializers.utf8())
-                .writeRecords(Flowable.fromIterable(SAMPLES))
+                .writeAll(Flowable.fromIterable(SAMPLES))
                 .blockingAwait();
         List<Event<String>> events = read(stream, Serializers.utf8(), SAMPLES.size());
 
@@ -155,7 +155,7 @@ final class RecordsTest extends ClientTest {
                 .map(i -> "schl\u00fcssel-" + i)
                 .flatMapCompletable(key -> writer.write(key, "text")
                         .ignoreElement()
-                        .mergeWith(writer.writeRecord(StreamRecord.of("bytes").withKey(key.getBytes(UTF_8)))
+                        .mergeWith(writer.write(StreamRecord.of("bytes").withKey(key.getBytes(UTF_8)))
                                 .ignoreElement()))
                 .blockingAwait();
 
@@ -237,12 +237,12 @@ final class RecordsTest extends ClientTest {
         StreamRecord<byte[]> large =
                 at(StreamRecord.of(new byte[8 << 20])).withKey("k").withHeader(HEADER);
         EventWriter<byte[]> writer = client.writer(stream, Serializers.bytes());
-        writer.writeRecord(large).ignoreElement().blockingAwait();
+        writer.write(large).ignoreElement().blockingAwait();
 
         assertThat(StreamRecord.from(read(stream, Serializers.bytes(), 1).get(0)))
                 .isEqualTo(large);
-        assertThatThrownBy(() ->
-                        writer.begin().flatMap(open -> open.writeRecord(large)).blockingGet())
+        assertThatThrownBy(
+                        () -> writer.begin().flatMap(open -> open.write(large)).blockingGet())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("at most 8388608 bytes");
     }
@@ -253,11 +253,11 @@ final class RecordsTest extends ClientTest {
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         for (StreamRecord<String> record : List.of(
                 StreamRecord.of("x").withHeader(HEADER), at(StreamRecord.of("x")), StreamRecord.<String>tombstone())) {
-            assertThatThrownBy(() -> writer.writeRecord(record).blockingGet())
+            assertThatThrownBy(() -> writer.write(record).blockingGet())
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("its format is values");
         }
-        assertThatThrownBy(() -> writer.writeRecords(Flowable.just(
+        assertThatThrownBy(() -> writer.writeAll(Flowable.just(
                                 StreamRecord.of("1").withKey("k"),
                                 StreamRecord.of("2").withHeader(HEADER),
                                 StreamRecord.of("3")))
@@ -272,7 +272,7 @@ final class RecordsTest extends ClientTest {
     @Test
     void closesWriterWhoseOnlyEventWasRejected() {
         EventWriter<String> writer = client.writer(stream("values", 1), Serializers.utf8());
-        var rejected = writer.writeRecord(StreamRecord.tombstone()).test();
+        var rejected = writer.write(StreamRecord.tombstone()).test();
 
         writer.close().test().awaitDone(HANG_SECONDS, SECONDS).assertComplete();
         rejected.assertError(IllegalArgumentException.class);
@@ -299,7 +299,7 @@ final class RecordsTest extends ClientTest {
     void identifiesEventThatCannotBeDeserialized() {
         for (StreamName stream : List.of(recordStream(1), stream("values", 1))) {
             client.writer(stream, Serializers.utf8())
-                    .writeAll(Flowable.just("1", "secret", "null"))
+                    .writeAll(Flowable.just("1", "secret", "null").map(StreamRecord::of))
                     .blockingAwait();
             List<EventPointer> pointers = read(stream, Serializers.utf8(), 3).stream()
                     .map(Event::pointer)

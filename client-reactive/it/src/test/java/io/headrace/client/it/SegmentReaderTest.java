@@ -7,15 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
 import io.headrace.client.ReaderOptions;
-import io.headrace.client.SegmentEvent;
-import io.headrace.client.SegmentEvent.Finished;
-import io.headrace.client.SegmentEvent.Read;
-import io.headrace.client.SegmentEvent.Truncated;
 import io.headrace.client.SegmentRange;
-import io.headrace.client.SegmentReader;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.client.spi.SegmentEvent;
+import io.headrace.client.spi.SegmentEvent.Finished;
+import io.headrace.client.spi.SegmentEvent.Read;
+import io.headrace.client.spi.SegmentEvent.Truncated;
+import io.headrace.client.spi.SegmentReader;
 import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
@@ -121,7 +122,7 @@ final class SegmentReaderTest extends ClientTest {
         reader.pause(name(fast, 0));
         TestSubscriber<SegmentEvent<String>> subscriber = reader.events().test();
         client.writer(fast, Serializers.bytes())
-                .writeAll(Flowable.range(0, 2000).map(i -> new byte[10_000]))
+                .writeAll(Flowable.range(0, 2000).map(i -> new byte[10_000]).map(StreamRecord::of))
                 .blockingAwait();
         double before = readCount();
         for (int written = 1; written <= 20; written++) {
@@ -142,7 +143,7 @@ final class SegmentReaderTest extends ClientTest {
         StreamName busy = stream("a", 1);
         StreamName other = stream("b", 1);
         client.writer(busy, Serializers.bytes())
-                .writeAll(Flowable.range(0, 8000).map(i -> new byte[1000]))
+                .writeAll(Flowable.range(0, 8000).map(i -> new byte[1000]).map(StreamRecord::of))
                 .blockingAwait();
         write(other, 0, 1);
         double before = readCount();

@@ -59,7 +59,7 @@ final class SubscriberRulesTest extends ClientTest {
         public Subscriber<String> createSubscriber() {
             AtomicReference<@Nullable Subscriber<? super String>> subscriber = new AtomicReference<>();
             var unused = client.writer(stream, Serializers.utf8())
-                    .writeAll(subscriber::set)
+                    .writeAll(subscriber::set, event -> "k")
                     .onErrorComplete()
                     .subscribe();
             @SuppressWarnings("unchecked") // safe: the subscriber accepts a supertype of String

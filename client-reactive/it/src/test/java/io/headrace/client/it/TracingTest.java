@@ -132,7 +132,7 @@ final class TracingTest extends ClientTest {
     void replacesTraceHeaderAndKeepsOtherMetadata() {
         StreamName stream = stream(StreamFormat.RECORDS);
         EventWriter<String> writer = create(TracingPolicy.ALWAYS).writer(stream, Serializers.utf8());
-        writer.writeRecord(StreamRecord.of("a")
+        writer.write(StreamRecord.of("a")
                         .withHeader(Header.of(TRACE_PARENT, "forwarded"))
                         .withHeader(Header.of("origin", "web")))
                 .flatMap(written -> writer.write("key", "b"))

@@ -12,11 +12,12 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.admin.OpenTransaction;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.processors.PublishProcessor;
 import java.time.Duration;
@@ -36,7 +37,7 @@ final class TransactionTest extends ClientTest {
         StreamName stream = stream("a", 2);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Transaction<String> transaction = writer.begin().blockingGet();
-        assertThat(transaction.write("k", "1").blockingGet()).isEqualTo("1");
+        assertThat(transaction.write("k", "1").blockingGet().pointer()).isEmpty();
         writer.write("k", "before").ignoreElement().blockingAwait();
         transaction.write("k", "2").ignoreElement().blockingAwait();
         assertThat(transaction.status().blockingGet()).isEqualTo(Transaction.Status.OPEN);
@@ -146,20 +147,26 @@ final class TransactionTest extends ClientTest {
     void writesPublisherAtomically() {
         StreamName stream = stream("a", 3);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        writer.writeExactlyOnce(Flowable.range(0, 1000).map(i -> i % 10 + "/" + i), e -> e.substring(0, 1))
+        writer.writeAtomically(
+                        Flowable.range(0, 1000).map(i -> i % 10 + "/" + i).map(e -> StreamRecord.of(e)
+                                .withKey(e.substring(0, 1))))
                 .blockingAwait();
         awaitCount(stream, 1000);
         assertOrder(readAll(stream), 10, 1000);
         IllegalStateException failure = new IllegalStateException("mine");
-        assertThatThrownBy(() -> writer.writeExactlyOnce(
-                                Flowable.just("lost").concatWith(Flowable.error(failure)), e -> "k")
+        assertThatThrownBy(() -> writer.writeAtomically(Flowable.just("lost")
+                                .concatWith(Flowable.error(failure))
+                                .map(e -> StreamRecord.of(e).withKey("k")))
                         .blockingAwait())
                 .isSameAs(failure);
         assertThatThrownBy(() -> client.writer(stream, Serializers.bytes())
-                        .writeExactlyOnce(Flowable.just(new byte[(8 << 20) + 1]), e -> "k")
+                        .writeAtomically(Flowable.just(new byte[(8 << 20) + 1])
+                                .map(e -> StreamRecord.of(e).withKey("k")))
                         .blockingAwait())
                 .isInstanceOf(IllegalArgumentException.class);
-        writer.writeExactlyOnce(Flowable.just("0/1000"), e -> e.substring(0, 1)).blockingAwait();
+        writer.writeAtomically(
+                        Flowable.just("0/1000").map(e -> StreamRecord.of(e).withKey(e.substring(0, 1))))
+                .blockingAwait();
         awaitCount(stream, 1001);
         assertOrder(readAll(stream), 10, 1001);
     }
@@ -173,7 +180,8 @@ final class TransactionTest extends ClientTest {
                 HeadraceClient other = HeadraceClient.connect(
                         ClientOptions.of(lossy.address()).withDeadline(Duration.ofSeconds(10)))) {
             other.writer(stream, Serializers.utf8())
-                    .writeExactlyOnce(Flowable.just("1", "2"), e -> "k")
+                    .writeAtomically(
+                            Flowable.just("1", "2").map(e -> StreamRecord.of(e).withKey("k")))
                     .blockingAwait();
             assertThat(lossy.droppedResponses()).isPositive();
         }
@@ -188,7 +196,8 @@ final class TransactionTest extends ClientTest {
         writer.begin().subscribe().dispose();
         awaitAborted(stream, 1);
         PublishProcessor<String> events = PublishProcessor.create();
-        var writing = writer.writeExactlyOnce(events, e -> "k").subscribe();
+        var writing = writer.writeAtomically(events.map(e -> StreamRecord.of(e).withKey("k")))
+                .subscribe();
         Flowable.interval(20, TimeUnit.MILLISECONDS)
                 .filter(i -> events.hasSubscribers())
                 .firstOrError()

@@ -17,6 +17,7 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializer;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
 import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.core.Completable;
@@ -79,9 +80,13 @@ final class VertxClientTest extends ClientTest {
         Map<String, Flowable<?>> sources = new LinkedHashMap<>();
         sources.put("single", shared.administration().scopeExists(scope).toFlowable());
         sources.put("write", writer.write("key", "0").toFlowable());
-        sources.put("writeAll", writer.writeAll(numbers(300)).toFlowable());
         sources.put(
-                "transaction", writer.writeExactlyOnce(numbers(3), key -> key).toFlowable());
+                "writeAll", writer.writeAll(numbers(300).map(StreamRecord::of)).toFlowable());
+        sources.put(
+                "transaction",
+                writer.writeAtomically(
+                                numbers(3).map(key -> StreamRecord.of(key).withKey(key)))
+                        .toFlowable());
         sources.put(
                 "bytes", shared.byteWriter(bytes).write(ByteBuffer.allocate(1)).toFlowable());
         sources.put("events", shared.reader(stream, Serializers.utf8()).events().take(300));
@@ -149,7 +154,9 @@ final class VertxClientTest extends ClientTest {
                         stream("events", 1),
                         Serializers.utf8(),
                         WriterOptions.defaults().withMaxBytesInFlight(500))
-                .writeAll(numbers(50).doOnNext(event -> onWorker.add(isOn(worker))));
+                .writeAll(numbers(50)
+                        .doOnNext(event -> onWorker.add(isOn(worker)))
+                        .map(StreamRecord::of));
         subscribeOn(worker, written.toFlowable()).assertComplete();
         assertThat(onWorker).containsExactly(true);
     }
@@ -335,7 +342,9 @@ final class VertxClientTest extends ClientTest {
 
     private StreamName filled(int count) {
         StreamName stream = stream("events", 1);
-        client.writer(stream, Serializers.utf8()).writeAll(numbers(count)).blockingAwait();
+        client.writer(stream, Serializers.utf8())
+                .writeAll(numbers(count).map(StreamRecord::of))
+                .blockingAwait();
         return stream;
     }
 

@@ -11,11 +11,15 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
+import io.headrace.client.NumberedWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
+import io.headrace.client.WriterOptions;
 import io.headrace.server.TestServer;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -86,7 +90,8 @@ final class WritePointerTest {
                             String event = i + " ".repeat(i % 500);
                             return writers.get(i % 3)
                                     .write("key" + i % 11, event)
-                                    .map(pointer -> Map.entry(event, pointer));
+                                    .map(result ->
+                                            Map.entry(event, result.pointer().orElseThrow()));
                         },
                         false,
                         1_000)
@@ -129,11 +134,12 @@ final class WritePointerTest {
     void locatesEventThatIsResentToSuccessor() {
         StreamName stream = stream("scaled", StreamFormat.RECORDS);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        EventPointer before = writer.write("k", "before").blockingGet();
+        EventPointer before =
+                writer.write("k", "before").blockingGet().pointer().orElseThrow();
         client.administration()
                 .scale(stream, Set.of(0L), List.of(new KeyRange(0, 0.5), new KeyRange(0.5, 1)))
                 .blockingAwait();
-        EventPointer after = writer.write("k", "after").blockingGet();
+        EventPointer after = writer.write("k", "after").blockingGet().pointer().orElseThrow();
 
         assertThat(after.segment()).isNotEqualTo(before.segment());
         assertPointers(stream, Map.of("before", before, "after", after));
@@ -142,11 +148,17 @@ final class WritePointerTest {
     @Test
     void tellsUnacknowledgedEventFromEarlierIdenticalOne() {
         StreamName stream = stream("identical", StreamFormat.VALUES);
-        EventPointer first =
-                client.writer(stream, Serializers.utf8()).write("same").blockingGet();
+        EventPointer first = client.writer(stream, Serializers.utf8())
+                .write("same")
+                .blockingGet()
+                .pointer()
+                .orElseThrow();
         proxy.dropNext(DATA_APPENDED);
-        EventPointer second =
-                client.writer(stream, Serializers.utf8()).write("same").blockingGet();
+        EventPointer second = client.writer(stream, Serializers.utf8())
+                .write("same")
+                .blockingGet()
+                .pointer()
+                .orElseThrow();
 
         assertThat(proxy.hasDropped()).isTrue();
         assertThat(readAll(stream)).extracting(Event::pointer).containsExactly(first, second);
@@ -156,9 +168,12 @@ final class WritePointerTest {
     void locatesUnacknowledgedEventAfterAnotherWritersData() {
         StreamName stream = stream("searched", StreamFormat.VALUES);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        EventPointer first = writer.write("first").blockingGet();
-        EventPointer other =
-                client.writer(stream, Serializers.utf8()).write("other").blockingGet();
+        EventPointer first = writer.write("first").blockingGet().pointer().orElseThrow();
+        EventPointer other = client.writer(stream, Serializers.utf8())
+                .write("other")
+                .blockingGet()
+                .pointer()
+                .orElseThrow();
         proxy.dropNext(DATA_APPENDED);
 
         assertPointers(
@@ -169,30 +184,30 @@ final class WritePointerTest {
                         "other",
                         other,
                         "lost",
-                        writer.write("lost").blockingGet()));
+                        writer.write("lost").blockingGet().pointer().orElseThrow()));
     }
 
     @Test
     void locatesUnacknowledgedEventIfConnectionFailsDuringLookup() {
         StreamName stream = stream("interrupted", StreamFormat.VALUES);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        EventPointer first = writer.write("first").blockingGet();
+        EventPointer first = writer.write("first").blockingGet().pointer().orElseThrow();
         // The failed setups let the interrupted lookup complete before the writer starts the next one.
         proxy.dropNext(DATA_APPENDED, SEGMENT_INFO, APPEND_SETUP, APPEND_SETUP, APPEND_SETUP, APPEND_SETUP);
-        EventPointer lost = writer.write("lost").blockingGet();
+        EventPointer lost = writer.write("lost").blockingGet().pointer().orElseThrow();
 
         assertThat(proxy.hasDropped()).isTrue();
         assertPointers(stream, Map.of("first", first, "lost", lost));
     }
 
     @Test
-    void omitsOffsetOfUnacknowledgedEventThatWasTruncated() {
+    void omitsPointerOfUnacknowledgedEventThatWasTruncated() {
         StreamName stream = stream("truncated", StreamFormat.VALUES);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         writer.write("first").ignoreElement().blockingAwait();
         client.writer(stream, Serializers.utf8()).write("other").ignoreElement().blockingAwait();
         proxy.dropNextAndBlock(DATA_APPENDED);
-        Single<EventPointer> lost = writer.write("lost").cache();
+        Single<WriteResult> lost = writer.write("lost").cache();
         var unused = lost.test();
         eventually(proxy::hasDropped);
         client.administration()
@@ -200,20 +215,46 @@ final class WritePointerTest {
                 .blockingAwait();
         proxy.unblock();
 
-        assertThat(lost.blockingGet()).isEqualTo(new EventPointer("scope/truncatedVALUES/0.#epoch.0", -1, 12));
+        assertThat(lost.blockingGet().pointer()).isEmpty();
     }
 
     @Test
     void locatesLargeEvents() {
         StreamName stream = stream("large", StreamFormat.VALUES);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        EventPointer acknowledged = writer.write("a".repeat(9_000_000)).blockingGet();
-        EventPointer other =
-                client.writer(stream, Serializers.utf8()).write("other").blockingGet();
+        EventPointer acknowledged =
+                writer.write("a".repeat(9_000_000)).blockingGet().pointer().orElseThrow();
+        EventPointer other = client.writer(stream, Serializers.utf8())
+                .write("other")
+                .blockingGet()
+                .pointer()
+                .orElseThrow();
         proxy.dropNext(SEGMENTS_MERGED);
-        EventPointer lost = writer.write("b".repeat(9_000_000)).blockingGet();
+        EventPointer lost =
+                writer.write("b".repeat(9_000_000)).blockingGet().pointer().orElseThrow();
 
         assertThat(proxy.hasDropped()).isTrue();
         assertThat(readAll(stream).stream().map(Event::pointer)).containsExactly(acknowledged, other, lost);
+    }
+
+    @Test
+    void locatesNumberedEventsExceptDuplicates() {
+        StreamName stream = stream("numbered", StreamFormat.VALUES);
+        NumberedWriter<String> writer =
+                client.numberedWriter(stream, "p", Serializers.utf8(), WriterOptions.defaults());
+        WriteResult first = writer.write(1, "a").blockingGet();
+        proxy.dropNext(DATA_APPENDED);
+
+        List<WriteResult> batch = writer.writeBatch(1, List.of(StreamRecord.of("a"), StreamRecord.of("b")))
+                .blockingGet();
+
+        assertThat(batch.get(0).pointer()).isEmpty();
+        assertPointers(
+                stream,
+                Map.of(
+                        "a",
+                        first.pointer().orElseThrow(),
+                        "b",
+                        batch.get(1).pointer().orElseThrow()));
     }
 }

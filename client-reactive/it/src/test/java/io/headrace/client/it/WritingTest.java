@@ -14,7 +14,9 @@ import io.headrace.client.OverloadedException;
 import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.headrace.codecs.wire.AppendStream;
 import io.reactivex.rxjava3.core.Completable;
@@ -44,10 +46,10 @@ final class WritingTest extends ClientTest {
     void emitsPointerOnceDurable() {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        Single<EventPointer> write = writer.write("key", "event");
+        Single<WriteResult> write = writer.write("key", "event");
         assertThat(readAll(stream)).isEmpty();
-        assertThat(write.blockingGet()).isEqualTo(new EventPointer(stream + "/0.#epoch.0", 0, 13));
-        assertThat(write.blockingGet()).isEqualTo(new EventPointer(stream + "/0.#epoch.0", 13, 13));
+        assertThat(write.blockingGet().pointer()).contains(new EventPointer(stream + "/0.#epoch.0", 0, 13));
+        assertThat(write.blockingGet().pointer()).contains(new EventPointer(stream + "/0.#epoch.0", 13, 13));
         assertThat(readAll(stream)).containsExactly("event", "event");
     }
 
@@ -75,7 +77,8 @@ final class WritingTest extends ClientTest {
             maxAhead.accumulateAndGet(ahead, Math::max);
             return new byte[1000];
         });
-        writer.writeAll(events.doOnRequest(n -> durable.set(emitted.get()))).blockingAwait();
+        writer.writeAll(events.doOnRequest(n -> durable.set(emitted.get())).map(StreamRecord::of))
+                .blockingAwait();
         assertThat(emitted).hasValue(3000);
         assertThat(maxAhead.get()).isLessThan(300);
         assertThat(admin.tail(stream).blockingGet().offsets().values()).containsExactly(3000 * 1008L);
@@ -192,7 +195,7 @@ final class WritingTest extends ClientTest {
     void storesEmptyEvents() {
         StreamName stream = stream("a", 1);
         client.writer(stream, Serializers.utf8())
-                .writeAll(Flowable.just("", "a", ""))
+                .writeAll(Flowable.just("", "a", "").map(StreamRecord::of))
                 .blockingAwait();
         assertThat(readAll(stream)).containsExactly("", "a", "");
     }
@@ -210,7 +213,8 @@ final class WritingTest extends ClientTest {
         assertThatThrownBy(() -> writer.noteTime(Instant.EPOCH).blockingAwait()).isInstanceOf(type);
         assertThatThrownBy(() -> writer.write("a").ignoreElement().blockingAwait())
                 .isInstanceOf(type);
-        assertThatThrownBy(() -> writer.writeAll(Flowable.just("a", "b")).blockingAwait())
+        assertThatThrownBy(() -> writer.writeAll(Flowable.just("a", "b").map(StreamRecord::of))
+                        .blockingAwait())
                 .isInstanceOf(type);
     }
 
@@ -228,17 +232,15 @@ final class WritingTest extends ClientTest {
     @Test
     void countsDurableEventsOnPartialFailure() {
         StreamName stream = stream("a", 2);
-        AtomicLong durable = new AtomicLong();
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         Flowable<String> events = Flowable.concat(
                 Flowable.range(0, 1_000).map(Object::toString),
                 admin.sealStream(stream).toFlowable(),
                 Flowable.just("late"));
-        assertThatThrownBy(() -> client.writer(stream, Serializers.utf8())
-                        .writeAll(events, event -> event, durable)
-                        .blockingAwait())
+        assertThatThrownBy(() -> writer.writeAll(events, event -> event).blockingAwait())
                 .isInstanceOf(SealedException.class);
         assertThat(client.reader(stream, Serializers.utf8()).events().count().blockingGet())
-                .isEqualTo(durable.get());
+                .isEqualTo(writer.durableCount());
     }
 
     @Test
@@ -260,7 +262,9 @@ final class WritingTest extends ClientTest {
         StreamName stream = stream("a", 1);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
         IllegalStateException failure = new IllegalStateException("mine");
-        assertThatThrownBy(() -> writer.writeAll(Flowable.just("1", "2").concatWith(Flowable.error(failure)))
+        assertThatThrownBy(() -> writer.writeAll(Flowable.just("1", "2")
+                                .concatWith(Flowable.error(failure))
+                                .map(StreamRecord::of))
                         .blockingAwait())
                 .isSameAs(failure);
         assertThat(readAll(stream)).containsExactly("1", "2");

@@ -230,11 +230,9 @@ final class RestorePointFormat {
     private static void addTable(ArchivedTable table, ArchiveManifest contents) {
         KeyValueTableConfig settings = table.getConfiguration();
         TableName name = new TableName(settings.getScope(), settings.getKvtName());
-        TableConfiguration configuration = new TableConfiguration(
-                settings.getPartitionCount(),
-                settings.getPrimaryKeyLength(),
-                settings.getSecondaryKeyLength(),
-                settings.getRolloverSizeBytes());
+        TableConfiguration configuration = TableConfiguration.of(
+                        settings.getPartitionCount(), settings.getPrimaryKeyLength(), settings.getSecondaryKeyLength())
+                .withRolloverBytes(settings.getRolloverSizeBytes());
         contents.putTable(name, configuration);
         List<String> segments = ArchiveManifest.segmentsOf(name, configuration);
         for (int id = 0; id < segments.size(); id++) {

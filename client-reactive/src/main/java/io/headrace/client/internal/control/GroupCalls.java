@@ -200,12 +200,11 @@ public final class GroupCalls {
         cuts(proto.getStartingStreamCutsList())
                 .forEach((stream, start) ->
                         streams.put(stream, new Bounds(start, ends.getOrDefault(stream, Optional.empty()))));
-        ReaderGroupConfiguration settings = new ReaderGroupConfiguration(
-                streams,
-                Duration.ofMillis(Math.max(0, proto.getAutomaticCheckpointIntervalMillis())),
-                Duration.ofMillis(Math.max(1, proto.getGroupRefreshTimeMillis())),
-                Math.max(1, proto.getMaxOutstandingCheckpointRequest()),
-                Retention.of(proto.getRetentionType()));
+        ReaderGroupConfiguration settings = ReaderGroupConfiguration.of(streams)
+                .withCheckpointInterval(Duration.ofMillis(Math.max(0, proto.getAutomaticCheckpointIntervalMillis())))
+                .withRefreshInterval(Duration.ofMillis(Math.max(1, proto.getGroupRefreshTimeMillis())))
+                .withMaxCheckpoints(Math.max(1, proto.getMaxOutstandingCheckpointRequest()))
+                .withRetention(Retention.of(proto.getRetentionType()));
         return new GroupConfig(settings, UUID.fromString(proto.getReaderGroupId()), proto.getGeneration());
     }
 

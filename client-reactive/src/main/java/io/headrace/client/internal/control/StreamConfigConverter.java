@@ -36,13 +36,12 @@ public final class StreamConfigConverter {
     }
 
     public static StreamConfiguration fromProto(StreamConfig config) {
-        return new StreamConfiguration(
-                fromProto(config.getScalingPolicy()),
-                fromProto(config.getRetentionPolicy()),
-                Set.copyOf(config.getTags().getTagList()),
-                Duration.ofMillis(config.getTimestampAggregationTimeout()),
-                config.getRolloverSizeBytes(),
-                formatOf(config));
+        return StreamConfiguration.of(fromProto(config.getScalingPolicy()))
+                .withRetention(fromProto(config.getRetentionPolicy()))
+                .withTags(Set.copyOf(config.getTags().getTagList()).toArray(String[]::new))
+                .withTimestampTimeout(Duration.ofMillis(config.getTimestampAggregationTimeout()))
+                .withRolloverBytes(config.getRolloverSizeBytes())
+                .withFormat(formatOf(config));
     }
 
     static StreamFormat formatOf(StreamConfig config) {

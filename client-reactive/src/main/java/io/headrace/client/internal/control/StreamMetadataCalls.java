@@ -6,7 +6,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.Successor;
+import io.headrace.client.spi.Successor;
 import io.headrace.codecs.control.DelegationToken;
 import io.headrace.codecs.control.GetEpochSegmentsRequest;
 import io.headrace.codecs.control.GetSegmentsRequest;

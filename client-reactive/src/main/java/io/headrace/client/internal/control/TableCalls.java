@@ -75,11 +75,9 @@ public final class TableCalls {
     }
 
     private static TableConfiguration configuration(KeyValueTableConfig config) {
-        return new TableConfiguration(
-                config.getPartitionCount(),
-                config.getPrimaryKeyLength(),
-                config.getSecondaryKeyLength(),
-                config.getRolloverSizeBytes());
+        return TableConfiguration.of(
+                        config.getPartitionCount(), config.getPrimaryKeyLength(), config.getSecondaryKeyLength())
+                .withRolloverBytes(config.getRolloverSizeBytes());
     }
 
     public Future<Page<String, TableName>> list(String scope, String from) {

@@ -5,10 +5,10 @@ import static io.headrace.client.internal.control.StreamMetadataCalls.toProto;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Transaction;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.internal.Page;
 import io.headrace.codecs.control.AbortTxnsRequest;
 import io.headrace.codecs.control.AbortTxnsResponse;

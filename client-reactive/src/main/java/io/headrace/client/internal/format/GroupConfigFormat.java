@@ -83,12 +83,11 @@ final class GroupConfigFormat {
             generation = revision2.i64();
             id = revision2.uuid();
         }
-        ReaderGroupConfiguration settings = new ReaderGroupConfiguration(
-                streams,
-                Duration.ofMillis(Math.max(0, interval)),
-                Duration.ofMillis(Math.max(1, refresh)),
-                Math.max(1, maxCheckpoints),
-                retention);
+        ReaderGroupConfiguration settings = ReaderGroupConfiguration.of(streams)
+                .withCheckpointInterval(Duration.ofMillis(Math.max(0, interval)))
+                .withRefreshInterval(Duration.ofMillis(Math.max(1, refresh)))
+                .withMaxCheckpoints(Math.max(1, maxCheckpoints))
+                .withRetention(retention);
         return new GroupConfig(settings, id, generation);
     }
 

@@ -66,7 +66,7 @@ final class DeadLetterWriter implements FailureResolver.DeadLetterSink {
     public Future<Void> write(StreamName stream, Event<ByteBuffer> event, int attempts, Throwable cause) {
         EventWriter<ByteBuffer> target = writer(stream);
         return loop.toFuture(withValue(event)
-                        .flatMap(complete -> target.writeRecord(toRecord(complete, attempts, describe(cause)))))
+                        .flatMap(complete -> target.write(toRecord(complete, attempts, describe(cause)))))
                 .mapEmpty();
     }
 

@@ -2,11 +2,11 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.StreamName;
-import io.headrace.client.Successor;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.client.spi.ReadFrontier;
+import io.headrace.client.spi.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.internal.group.EventDispatcher.Owner;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;

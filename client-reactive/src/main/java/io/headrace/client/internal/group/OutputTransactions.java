@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.admin.OpenTransaction;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -2,11 +2,11 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.EventWriter;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
-import io.headrace.client.StreamTransactions;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.admin.OpenTransaction;
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.TransactionCalls;
 import io.headrace.client.internal.loop.ClientLoop;
@@ -41,7 +41,7 @@ final class StreamOutputTransactions implements OutputTransactions {
     @Override
     public Future<UUID> prepare(List<StreamRecord<ByteBuffer>> records, String owner, long number) {
         return loop.toFuture(writer.begin().flatMap(transaction -> transaction
-                .writeRecords(Flowable.fromIterable(records))
+                .writeAll(Flowable.fromIterable(records))
                 .andThen(transaction.prepare(owner, number))
                 .toSingleDefault(transaction.id())
                 // Without renewals, the lease expires. If the transaction was prepared after all, recovery aborts it.

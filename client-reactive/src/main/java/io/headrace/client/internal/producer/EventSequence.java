@@ -1,15 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.producer;
 
+import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
+import io.headrace.client.internal.write.DurableWrite;
 import io.headrace.client.internal.write.PendingEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -26,6 +28,7 @@ final class EventSequence {
 
         private final Promise<Void> acknowledged = Promise.promise();
         private boolean isStored;
+        private WriteResult result = DurableWrite.DUPLICATE;
 
         NumberedEvent(StreamRecord<byte[]> record, double keylessPosition, boolean isBatched) {
             this.isBatched = isBatched;
@@ -35,6 +38,16 @@ final class EventSequence {
 
         boolean isStored() {
             return isStored;
+        }
+
+        @Override
+        public boolean needsPointer() {
+            return true;
+        }
+
+        @Override
+        public void onLocated(EventPointer pointer) {
+            result = DurableWrite.at(pointer);
         }
 
         @Override
@@ -95,10 +108,9 @@ final class EventSequence {
     }
 
     /**
-     * Accepts all of the consecutive events, or none. Once they are acknowledged, completes with true for each new event
-     * and false for each duplicate.
+     * Accepts all of the consecutive events, or none. Once they are acknowledged, completes with their results.
      */
-    Future<List<Boolean>> accept(long first, List<NumberedEvent> batch) {
+    Future<List<WriteResult>> accept(long first, List<NumberedEvent> batch) {
         if (first > accepted + 1) {
             return Future.failedFuture(new OutOfSequenceException(
                     "expected sequence number " + (accepted + 1) + ", got " + first, accepted));
@@ -109,24 +121,23 @@ final class EventSequence {
         if (error != null) {
             return Future.failedFuture(error);
         }
-        List<Boolean> areNew = new ArrayList<>(Collections.nCopies(known, false));
-        added.forEach(numbered -> areNew.add(add(numbered)));
+        added.forEach(this::add);
         NumberedEvent last = pending.get(first + batch.size() - 1);
-        return last == null
-                ? Future.succeededFuture(areNew)
-                : last.acknowledged.future().map(areNew);
+        Future<Void> done = last == null ? Future.succeededFuture() : last.acknowledged.future();
+        return done.map(all -> batch.stream().map(numbered -> numbered.result).toList());
     }
 
-    /** Adds the next event. Returns false if a previous writer has stored it. */
-    private boolean add(NumberedEvent numbered) {
+    /** Adds the next event, which remains a duplicate if a previous writer has stored it. */
+    private void add(NumberedEvent numbered) {
         accepted++;
         numbered.event.setSequence(accepted);
         heldBytes += numbered.event.heldBytes();
         pending.put(accepted, numbered);
         if (accepted <= highestStored && recovered.contains(accepted, numbered.event.position())) {
             markStored(accepted);
+        } else {
+            numbered.result = DurableWrite.UNLOCATED;
         }
-        return !numbered.isStored;
     }
 
     static long heldBytes(List<NumberedEvent> batch) {

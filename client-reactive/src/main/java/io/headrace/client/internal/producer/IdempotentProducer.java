@@ -9,6 +9,7 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
+import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
@@ -112,17 +113,17 @@ public final class IdempotentProducer {
                 events.acknowledged());
     }
 
-    /** Writes an event. Completes with true once it is durable, or with false if it is a duplicate. */
-    public Future<Boolean> write(long sequence, StreamRecord<byte[]> record) {
-        return submit(sequence, List.of(record), false).map(areNew -> areNew.get(0));
+    /** Writes an event. Completes once it is durable. */
+    public Future<WriteResult> write(long sequence, StreamRecord<byte[]> record) {
+        return submit(sequence, List.of(record), false).map(results -> results.get(0));
     }
 
     /** Writes consecutive events to their segments in parallel. Completes with the result of {@link #write} for each. */
-    public Future<List<Boolean>> writeBatch(long sequence, List<StreamRecord<byte[]>> records) {
+    public Future<List<WriteResult>> writeBatch(long sequence, List<StreamRecord<byte[]>> records) {
         return records.isEmpty() ? Future.succeededFuture(List.of()) : submit(sequence, records, true);
     }
 
-    private Future<List<Boolean>> submit(long sequence, List<StreamRecord<byte[]>> records, boolean isBatched) {
+    private Future<List<WriteResult>> submit(long sequence, List<StreamRecord<byte[]>> records, boolean isBatched) {
         long maxSequence = NumberedWriter.MAX_SEQUENCE - records.size() + 1;
         if (sequence < 1 || sequence > maxSequence) {
             return Future.failedFuture(new IllegalArgumentException(
@@ -151,7 +152,7 @@ public final class IdempotentProducer {
         return opened.compose(done -> accept(sequence, batch));
     }
 
-    private Future<List<Boolean>> accept(long sequence, List<NumberedEvent> batch) {
+    private Future<List<WriteResult>> accept(long sequence, List<NumberedEvent> batch) {
         HeadraceException error = terminalError;
         if (error != null) {
             return Future.failedFuture(error);
@@ -163,7 +164,7 @@ public final class IdempotentProducer {
             }
         }
         long before = events.accepted();
-        Future<List<Boolean>> stored = events.accept(sequence, batch);
+        Future<List<WriteResult>> stored = events.accept(sequence, batch);
         // A gap error includes the last sequence number, so it also depends on cached state.
         if (sequence + batch.size() - 1 <= events.acknowledged() || sequence > before + 1) {
             return checkStream().compose(checked -> stored);

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
-import static io.headrace.client.EventPointer.UNKNOWN_OFFSET;
-
 import io.headrace.client.HeadraceException;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.LoopResources;
@@ -30,6 +28,9 @@ import java.util.List;
  * only possible one. Confined to the event loop.
  */
 final class AppendLocator implements SegmentFetcher.Sink {
+    /** The offset of a durable append that could not be located. */
+    static final long UNKNOWN_OFFSET = -1;
+
     /** Limits the memory and time for a search. */
     private static final int MAX_SEARCH_BYTES = 32 << 20;
 

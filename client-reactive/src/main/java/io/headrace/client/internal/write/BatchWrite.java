@@ -6,9 +6,11 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleEmitter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -16,19 +18,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes several records and emits one result when all of them have an outcome. Thread-safe. */
 public final class BatchWrite {
-    private final SingleEmitter<List<EventPointer>> emitter;
-    private final EventPointer[] pointers;
+    private final SingleEmitter<List<WriteResult>> emitter;
+    private final WriteResult[] results;
     private final AtomicInteger remaining;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    private BatchWrite(SingleEmitter<List<EventPointer>> emitter, int size) {
+    private BatchWrite(SingleEmitter<List<WriteResult>> emitter, int size) {
         this.emitter = emitter;
-        this.pointers = new EventPointer[size];
+        this.results = new WriteResult[size];
+        Arrays.fill(results, DurableWrite.UNLOCATED);
         this.remaining = new AtomicInteger(size);
     }
 
-    /** Creates a write that emits the pointers of the records, in the same order. */
-    public static <T> Single<List<EventPointer>> of(
+    /** Creates a write that emits the results of the records, in the same order. */
+    public static <T> Single<List<WriteResult>> of(
             StreamWriter writer, List<StreamRecord<T>> records, Serializer<T> serializer) {
         return records.isEmpty()
                 ? Single.just(List.of())
@@ -56,7 +59,7 @@ public final class BatchWrite {
         if (remaining.decrementAndGet() == 0) {
             Throwable cause = failure.get();
             if (cause == null) {
-                emitter.onSuccess(List.of(pointers));
+                emitter.onSuccess(List.of(results));
             } else {
                 emitter.tryOnError(cause);
             }
@@ -77,7 +80,7 @@ public final class BatchWrite {
 
         @Override
         public void onLocated(EventPointer pointer) {
-            pointers[index] = pointer;
+            results[index] = DurableWrite.at(pointer);
         }
 
         @Override

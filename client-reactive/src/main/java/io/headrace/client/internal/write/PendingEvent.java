@@ -46,7 +46,7 @@ public final class PendingEvent {
             return false;
         }
 
-        /** Called before {@link #onDurable} if the callback {@link #needsPointer}. */
+        /** Called before {@link #onDurable} if the callback {@link #needsPointer} and the event has been located. */
         default void onLocated(EventPointer pointer) {}
 
         /** Called instead of {@link #onFailed} if the stream's format cannot store the event. */
@@ -261,9 +261,9 @@ public final class PendingEvent {
         return callback.needsPointer();
     }
 
-    /** Reports where the event is stored. The offset may be {@link EventPointer#UNKNOWN_OFFSET}. */
+    /** Reports where the event is stored. The offset may be {@link AppendLocator#UNKNOWN_OFFSET}. */
     void onLocated(String segment, long offset) {
-        if (callback.needsPointer()) {
+        if (callback.needsPointer() && offset != AppendLocator.UNKNOWN_OFFSET) {
             callback.onLocated(new EventPointer(segment, offset, (int) storedBytes()));
         }
     }

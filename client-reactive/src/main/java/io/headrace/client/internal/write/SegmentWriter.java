@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
-import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
@@ -69,7 +68,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         private final int bytes;
 
         /** The offset at which the block is stored. */
-        private long offset = EventPointer.UNKNOWN_OFFSET;
+        private long offset = AppendLocator.UNKNOWN_OFFSET;
 
         private Block(List<PendingEvent> events, int bytes) {
             this.events = events;
@@ -304,7 +303,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         long offset = length;
         for (int i = blocks.size() - 1; i >= Math.max(0, first); i--) {
             offset -= blocks.get(i).bytes;
-            blocks.get(i).offset = Math.max(offset, EventPointer.UNKNOWN_OFFSET);
+            blocks.get(i).offset = Math.max(offset, AppendLocator.UNKNOWN_OFFSET);
         }
     }
 
@@ -313,7 +312,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         long offset = block.offset;
         for (PendingEvent event : block.events) {
             event.onLocated(segment, offset);
-            if (offset != EventPointer.UNKNOWN_OFFSET) {
+            if (offset != AppendLocator.UNKNOWN_OFFSET) {
                 offset += event.storedBytes();
             }
         }
@@ -359,12 +358,12 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     private Future<Long> locateEnd(PendingEvent event) {
         return AppendLocator.locate(resources, segment, minOffset(), List.of(event.storedForm()))
                 .map(found -> found.offsets().get(0))
-                .map(offset -> offset == EventPointer.UNKNOWN_OFFSET ? -1 : offset + event.storedBytes());
+                .map(offset -> offset == AppendLocator.UNKNOWN_OFFSET ? -1 : offset + event.storedBytes());
     }
 
     private void onLargeEventDurable(PendingEvent event, long length) {
         largeAppender = null;
-        event.onLocated(segment, length < 0 ? EventPointer.UNKNOWN_OFFSET : length - event.storedBytes());
+        event.onLocated(segment, length < 0 ? AppendLocator.UNKNOWN_OFFSET : length - event.storedBytes());
         largeOffset = Math.max(largeOffset, length);
         unsentBytes -= event.storedBytes();
         unsent.remove();

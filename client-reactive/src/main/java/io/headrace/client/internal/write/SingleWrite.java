@@ -5,12 +5,12 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.core.SingleObserver;
 import io.reactivex.rxjava3.disposables.Disposable;
 import io.reactivex.rxjava3.exceptions.Exceptions;
 import io.reactivex.rxjava3.plugins.RxJavaPlugins;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -19,46 +19,46 @@ import org.jspecify.annotations.Nullable;
  * Writes one event per subscription and emits a result once it is durable. Implemented directly because an instance is
  * created per event, and the allocations of general-purpose operators would dominate the per-event cost.
  */
-public final class SingleWrite<R> extends Single<R> {
+public final class SingleWrite extends Single<WriteResult> {
     private final StreamWriter writer;
     private final Function<PendingEvent.Callback, PendingEvent> factory;
 
-    /** The result, or null to emit the event's pointer. */
-    private final @Nullable R result;
+    private final boolean needsPointer;
 
     private SingleWrite(
-            StreamWriter writer, @Nullable R result, Function<PendingEvent.Callback, PendingEvent> factory) {
+            StreamWriter writer, boolean needsPointer, Function<PendingEvent.Callback, PendingEvent> factory) {
         this.writer = writer;
-        this.result = result;
+        this.needsPointer = needsPointer;
         this.factory = factory;
     }
 
     /** Creates a write that emits the event's pointer. Without a routing key, the event may go to any segment. */
-    public static <T> Single<EventPointer> of(
+    public static <T> Single<WriteResult> of(
             StreamWriter writer, @Nullable String routingKey, T event, Serializer<T> serializer) {
         return located(writer, callback -> PendingEvent.of(routingKey, serializer.serialize(event), callback));
     }
 
     /** Creates a write that emits the record's pointer. */
-    public static <T> Single<EventPointer> of(StreamWriter writer, StreamRecord<T> record, Serializer<T> serializer) {
+    public static <T> Single<WriteResult> of(StreamWriter writer, StreamRecord<T> record, Serializer<T> serializer) {
         return located(writer, callback -> PendingEvent.of(record, serializer, callback));
     }
 
-    private static Single<EventPointer> located(
+    private static Single<WriteResult> located(
             StreamWriter writer, Function<PendingEvent.Callback, PendingEvent> factory) {
-        return RxJavaPlugins.onAssembly(new SingleWrite<EventPointer>(writer, null, factory));
+        return RxJavaPlugins.onAssembly(new SingleWrite(writer, true, factory));
     }
 
-    /** Creates a write that stores the event from {@code factory} and then emits {@code result}. */
-    public static <R> Single<R> of(
-            StreamWriter writer, R result, Function<PendingEvent.Callback, PendingEvent> factory) {
-        return RxJavaPlugins.onAssembly(new SingleWrite<>(writer, Objects.requireNonNull(result), factory));
+    /** Creates a write whose result has no pointer. */
+    public static Single<WriteResult> unlocated(
+            StreamWriter writer, Function<PendingEvent.Callback, PendingEvent> factory) {
+        return RxJavaPlugins.onAssembly(new SingleWrite(writer, false, factory));
     }
 
     @Override
-    protected void subscribeActual(SingleObserver<? super R> downstream) {
-        SingleObserver<? super R> observer = writer.loop().subscriberContext().bind(downstream);
-        WriteCallback<R> callback = new WriteCallback<>(result, observer);
+    protected void subscribeActual(SingleObserver<? super WriteResult> downstream) {
+        SingleObserver<? super WriteResult> observer =
+                writer.loop().subscriberContext().bind(downstream);
+        WriteCallback callback = new WriteCallback(needsPointer, observer);
         observer.onSubscribe(callback);
         if (callback.isDisposed()) {
             return;
@@ -75,32 +75,32 @@ public final class SingleWrite<R> extends Single<R> {
     }
 
     /** Forwards the result to the observer. The boolean value becomes true on termination or disposal. */
-    private static final class WriteCallback<R> extends AtomicBoolean implements PendingEvent.Callback, Disposable {
+    private static final class WriteCallback extends AtomicBoolean implements PendingEvent.Callback, Disposable {
         private static final long serialVersionUID = 1L;
 
-        private transient @Nullable R result;
-        private final transient SingleObserver<? super R> observer;
+        private transient WriteResult result = DurableWrite.UNLOCATED;
+        private final boolean needsPointer;
+        private final transient SingleObserver<? super WriteResult> observer;
 
-        WriteCallback(@Nullable R result, SingleObserver<? super R> observer) {
-            this.result = result;
+        WriteCallback(boolean needsPointer, SingleObserver<? super WriteResult> observer) {
+            this.needsPointer = needsPointer;
             this.observer = observer;
         }
 
         @Override
         public boolean needsPointer() {
-            return result == null;
+            return needsPointer;
         }
 
         @Override
-        @SuppressWarnings("unchecked") // only writes of pointers start without a result
         public void onLocated(EventPointer pointer) {
-            result = (R) pointer;
+            result = DurableWrite.at(pointer);
         }
 
         @Override
         public void onDurable(long heldBytes) {
             if (!getAndSet(true)) {
-                observer.onSuccess(Objects.requireNonNull(result));
+                observer.onSuccess(result);
             }
         }
 

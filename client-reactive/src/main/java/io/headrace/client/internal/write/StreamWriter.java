@@ -46,6 +46,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final LoopResources resources;
     private final ClientLoop loop;
     private final StreamName stream;
+    private final AtomicLong durableCount = new AtomicLong();
     private final WriteTarget target;
     private final WriterOptions options;
     private final boolean isRecoverable;
@@ -329,7 +330,13 @@ public final class StreamWriter implements SegmentWriter.Owner {
     @Override
     public void onDurable(List<PendingEvent> events) {
         releaseBytes(events);
+        durableCount.addAndGet(events.size());
         events.forEach(PendingEvent::onDurable);
+    }
+
+    /** Returns the number of events that have become durable. Thread-safe. */
+    public long durableCount() {
+        return durableCount.get();
     }
 
     @Override

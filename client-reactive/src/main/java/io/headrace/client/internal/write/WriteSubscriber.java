@@ -3,7 +3,6 @@ package io.headrace.client.internal.write;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.Serializer;
-import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.loop.SubscriberContext;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.CompletableEmitter;
@@ -48,9 +47,6 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     /** Runs the requests that resume a paused flow, because a publisher may emit on the requesting thread. */
     private final SubscriberContext context;
 
-    /** The number of durable events, exposed to the application. */
-    private final AtomicLong durableCount;
-
     private final AtomicReference<@Nullable Subscription> upstream = new AtomicReference<>();
 
     /** Whether the upstream has terminated or an item could not be written. Further items are ignored. */
@@ -69,11 +65,10 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     /** Set while requests are suspended until enough events become durable. */
     private final AtomicBoolean isPaused = new AtomicBoolean();
 
-    private WriteSubscriber(
-            EventFactory<? super T> factory, StreamWriter writer, AtomicLong durableCount, CompletableEmitter emitter) {
+    private WriteSubscriber(EventFactory<? super T> factory, StreamWriter writer, CompletableEmitter emitter) {
         this.factory = factory;
         this.writer = writer;
-        this.durableCount = durableCount;
+
         this.emitter = emitter;
         this.context = writer.loop().subscriberContext();
     }
@@ -84,48 +79,19 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
             Function<? super T, @Nullable String> routingKey,
             Serializer<T> serializer,
             StreamWriter writer) {
-        return of(events, routingKey, serializer, writer, new AtomicLong());
-    }
 
-    /**
-     * Returns a {@link Completable} that writes the events on subscription and counts durable events in
-     * {@code durableCount}.
-     */
-    public static <T> Completable of(
-            Publisher<? extends T> events,
-            Function<? super T, @Nullable String> routingKey,
-            Serializer<T> serializer,
-            StreamWriter writer,
-            AtomicLong durableCount) {
         return of(
                 events,
                 (event, outcome) -> PendingEvent.of(routingKey.apply(event), serializer.serialize(event), outcome),
-                writer,
-                durableCount);
+                writer);
     }
 
     /** Returns a {@link Completable} that, on subscription, converts each item with {@code factory} and writes it. */
     public static <T> Completable of(
             Publisher<? extends T> events, EventFactory<? super T> factory, StreamWriter writer) {
-        return of(events, factory, writer, new AtomicLong());
-    }
 
-    /** Returns a {@link Completable} that writes the records on subscription and counts the durable ones. */
-    public static <T> Completable ofRecords(
-            Publisher<StreamRecord<T>> records,
-            Serializer<T> serializer,
-            StreamWriter writer,
-            AtomicLong durableCount) {
-        return of(records, (record, outcome) -> PendingEvent.of(record, serializer, outcome), writer, durableCount);
-    }
-
-    private static <T> Completable of(
-            Publisher<? extends T> events,
-            EventFactory<? super T> factory,
-            StreamWriter writer,
-            AtomicLong durableCount) {
         return writer.loop().createCompletable(emitter -> Flowable.<T>fromPublisher(events)
-                .subscribe(new WriteSubscriber<>(factory, writer, durableCount, emitter)));
+                .subscribe(new WriteSubscriber<>(factory, writer, emitter)));
     }
 
     @Override
@@ -224,7 +190,7 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
 
     @Override
     public void onDurable(long bytes) {
-        durableCount.incrementAndGet();
+
         finish(weight(bytes));
         resume();
     }

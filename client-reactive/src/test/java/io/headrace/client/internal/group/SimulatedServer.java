@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.UnavailableException;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.internal.format.GroupRecordFormat;
 import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.client.internal.group.GroupRecord.Start;

@@ -17,7 +17,8 @@ final class EventSequenceTest {
 
     private Future<Boolean> accept(long number) {
         return events.accept(number, List.of(new NumberedEvent(StreamRecord.of(new byte[10]), 0, false)))
-                .map(areNew -> areNew.get(0));
+                .map(results -> results.get(0))
+                .map(result -> !result.isDuplicate());
     }
 
     @Test

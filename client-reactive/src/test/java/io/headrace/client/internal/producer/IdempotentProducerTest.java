@@ -8,6 +8,7 @@ import io.headrace.client.ClientOptions;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
@@ -40,12 +41,12 @@ final class IdempotentProducerTest {
 
     @Test
     void limitsBufferedBytesWhileServerIsUnavailable() {
-        TestObserver<Boolean> first = write(1, 2000);
+        TestObserver<WriteResult> first = write(1, 2000);
         write(2, 1).awaitDone(HANG_SECONDS, SECONDS).assertError(OverloadedException.class);
         first.assertNoErrors().assertNotComplete();
     }
 
-    private TestObserver<Boolean> write(long sequence, int bytes) {
+    private TestObserver<WriteResult> write(long sequence, int bytes) {
         return loop.single(() -> producer.write(sequence, StreamRecord.of(new byte[bytes])))
                 .test();
     }

@@ -9,6 +9,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -91,7 +92,7 @@ final class BenchCommands {
         byte[] payload = options.payload();
         session.client()
                 .writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, events).map(i -> payload))
+                .writeAll(Flowable.range(0, events).map(i -> payload).map(StreamRecord::of))
                 .blockingAwait();
     }
 

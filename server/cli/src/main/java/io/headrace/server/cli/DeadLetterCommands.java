@@ -2,12 +2,12 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.DeadLetter;
-import io.headrace.client.DeadLetterStream;
-import io.headrace.client.DeadLetterStream.ReplayResult;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
-import io.headrace.client.ReplayOptions;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.DeadLetterStream.ReplayResult;
+import io.headrace.client.admin.ReplayOptions;
 import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.OutputRow;

@@ -3,12 +3,12 @@ package io.headrace.server.cli;
 
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
-import io.headrace.client.StreamLag;
-import io.headrace.client.StreamLag.Deleted;
 import io.headrace.client.StreamName;
 import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.client.admin.ReaderGroupDescription.Member;
 import io.headrace.client.admin.ReaderGroupDescription.PendingCheckpoint;
+import io.headrace.client.admin.StreamLag;
+import io.headrace.client.admin.StreamLag.Deleted;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.GroupName;

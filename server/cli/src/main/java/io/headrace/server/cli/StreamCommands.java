@@ -2,13 +2,13 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.ConflictException;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.client.StreamTransactions;
+import io.headrace.client.admin.OpenTransaction;
+import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.spi.admin.ManualScaler;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.server.cli.session.CommandSession;

@@ -2,11 +2,11 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.EventWriter;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ErrorAdvisor;
@@ -93,7 +93,7 @@ final class TransactionCommands {
             EventInput input = options.read(files, session.console());
             try {
                 resume(session, stream, id)
-                        .writeRecords(input.flow().map(options.decorator(true)))
+                        .writeAll(input.flow().map(options.decorator(true)))
                         .blockingAwait();
             } catch (CommandException e) {
                 throw CommandException.failed(

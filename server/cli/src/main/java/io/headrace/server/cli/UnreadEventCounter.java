@@ -6,8 +6,8 @@ import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
-import io.headrace.client.StreamLag;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.StreamLag;
 import io.headrace.codecs.name.SegmentName;
 import java.util.List;
 

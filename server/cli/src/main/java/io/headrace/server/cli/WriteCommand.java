@@ -18,7 +18,6 @@ import io.reactivex.rxjava3.core.Flowable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -85,7 +84,7 @@ final class WriteCommand implements Callable<Integer> {
 
     private static void writeAtomically(EventWriter<byte[]> writer, Flowable<StreamRecord<byte[]>> records) {
         try {
-            writer.writeRecordsExactlyOnce(records).blockingAwait();
+            writer.writeAtomically(records).blockingAwait();
         } catch (CommandException e) {
             throw CommandException.failed(e.getMessage() + "; nothing was written");
         }
@@ -97,24 +96,24 @@ final class WriteCommand implements Callable<Integer> {
             EventWriter<byte[]> writer,
             EventInput input,
             Flowable<StreamRecord<byte[]>> records) {
-        AtomicLong durable = new AtomicLong();
+
         try {
-            writer.writeRecords(records, durable).blockingAwait();
+            writer.writeAll(records).blockingAwait();
         } catch (CommandException e) {
-            throw CommandException.failed(
-                    e.getMessage() + "; " + Units.events(durable.get()) + " already written to " + subject.name());
+            throw CommandException.failed(e.getMessage() + "; " + Units.events(writer.durableCount())
+                    + " already written to " + subject.name());
         } catch (IllegalArgumentException e) {
             // The stream's format rejected an event. The preceding ones may still be in flight.
             writer.close().blockingAwait();
-            throw CommandException.failed(
-                    e.getMessage() + "; " + Units.events(durable.get()) + " already written to " + subject.name());
+            throw CommandException.failed(e.getMessage() + "; " + Units.events(writer.durableCount())
+                    + " already written to " + subject.name());
         } catch (HeadraceException e) {
-            if (durable.get() == 0) {
+            if (writer.durableCount() == 0) {
                 throw e;
             }
             throw CommandException.failed(ErrorAdvisor.translate(e, session.client(), subject)
-                            .getMessage() + "; " + Units.events(durable.get()) + " stored, "
-                    + Units.count(input.count() - durable.get()) + " in flight with unknown outcome");
+                            .getMessage() + "; " + Units.events(writer.durableCount()) + " stored, "
+                    + Units.count(input.count() - writer.durableCount()) + " in flight with unknown outcome");
         }
     }
 }

@@ -3,7 +3,6 @@ package io.headrace.bridge.publish;
 
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
-import io.headrace.client.EventPointer;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.OverloadedException;
@@ -14,6 +13,7 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
+import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
@@ -63,12 +63,12 @@ public final class GatewayPublisher {
     }
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */
-    public Future<EventPointer> publish(StreamName stream, StreamRecord<byte[]> event) {
-        return withWriter(stream, writer -> writer.writeRecord(event));
+    public Future<WriteResult> publish(StreamName stream, StreamRecord<byte[]> event) {
+        return withWriter(stream, writer -> writer.write(event));
     }
 
     /** Publishes several events, and returns to the event loop only once, when all are durable. */
-    public Future<List<EventPointer>> publishBatch(StreamName stream, List<StreamRecord<byte[]>> events) {
+    public Future<List<WriteResult>> publishBatch(StreamName stream, List<StreamRecord<byte[]>> events) {
         return withWriter(stream, writer -> writer.writeBatch(events));
     }
 

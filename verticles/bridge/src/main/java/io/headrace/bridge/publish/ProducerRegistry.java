@@ -10,6 +10,7 @@ import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.headrace.formats.ProblemException;
 import io.reactivex.rxjava3.core.Single;
@@ -123,40 +124,43 @@ public final class ProducerRegistry {
         });
     }
 
-    /** Publishes an event. Completes with true once it is durable, or with false if it is a duplicate. */
-    public Future<Boolean> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
-        return write(name, owner, sequence, 1, writer -> writer.writeRecord(sequence, event)
-                        .map(isNew -> List.of(isNew)))
-                .map(areNew -> areNew.get(0));
+    /** Publishes an event. Completes once it is durable. */
+    public Future<WriteResult> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
+        return write(name, owner, sequence, 1, writer -> writer.write(sequence, event)
+                        .map(result -> List.of(result)))
+                .map(results -> results.get(0));
     }
 
     /** Publishes consecutive events; see {@link NumberedWriter#writeBatch}. */
-    public Future<List<Boolean>> publishBatch(Name name, Owner owner, long first, List<StreamRecord<byte[]>> events) {
+    public Future<List<WriteResult>> publishBatch(
+            Name name, Owner owner, long first, List<StreamRecord<byte[]>> events) {
         return write(name, owner, first, events.size(), writer -> writer.writeBatch(first, events));
     }
 
-    private Future<List<Boolean>> write(
+    private Future<List<WriteResult>> write(
             Name name,
             Owner owner,
             long first,
             int count,
-            Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation) {
+            Function<NumberedWriter<byte[]>, Single<List<WriteResult>>> operation) {
         ProducerState state = acquire(name, owner);
         long submitted = state.last;
         state.last = Math.max(submitted, first + count - 1);
-        Future<List<Boolean>> written = withWriter(name, state, operation);
+        Future<List<WriteResult>> written = withWriter(name, state, operation);
         boolean isReopened = state.confirmedBy != 0 && state.confirmedBy != state.writers;
-        return written.compose(areNew -> {
-            int duplicate = areNew.lastIndexOf(false);
+        return written.compose(results -> {
+            List<Boolean> areDuplicates =
+                    results.stream().map(WriteResult::isDuplicate).toList();
+            int duplicate = areDuplicates.lastIndexOf(true);
             if (isReopened && duplicate >= 0 && first + duplicate > submitted) {
                 // A connection elsewhere stored this sequence number while the owner had no writer to be fenced.
                 owner.onTakenOver(name);
                 return Future.failedFuture(name.takenOver());
             }
-            if (state.owner == owner && areNew.contains(true)) {
+            if (state.owner == owner && areDuplicates.contains(false)) {
                 state.confirm();
             }
-            return Future.succeededFuture(areNew);
+            return Future.succeededFuture(results);
         });
     }
 
@@ -164,10 +168,11 @@ public final class ProducerRegistry {
      * Publishes a batch that belongs to no connection. Consecutive requests share a writer. That writer is outdated if
      * the event bus bridge or another node has handled a request in between, in which case the batch is repeated with a new one.
      */
-    public Future<List<Boolean>> publishRequest(Name name, long first, List<StreamRecord<byte[]>> events) {
+    public Future<List<WriteResult>> publishRequest(Name name, long first, List<StreamRecord<byte[]>> events) {
         ProducerState state = acquire(name, REQUESTS);
         NumberedWriter<byte[]> reused = state.writer;
-        Function<NumberedWriter<byte[]>, Single<List<Boolean>>> operation = writer -> writer.writeBatch(first, events);
+        Function<NumberedWriter<byte[]>, Single<List<WriteResult>>> operation =
+                writer -> writer.writeBatch(first, events);
         return withWriter(name, state, operation)
                 .recover(cause -> {
                     boolean mayBeOutdated = cause instanceof OutOfSequenceException

@@ -2,9 +2,9 @@
 package io.headrace.bridge.publish;
 
 import io.headrace.client.EventPointer;
+import io.headrace.client.WriteResult;
 import io.headrace.formats.EventJson;
 import io.vertx.core.json.JsonObject;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +18,14 @@ import org.jspecify.annotations.Nullable;
 public record PublishResult(int events, @Nullable EventPointer pointer, long sequence, int duplicates) {
     public static final PublishResult EMPTY = new PublishResult(0, null, 0, 0);
 
-    public static PublishResult of(List<EventPointer> pointers) {
-        return new PublishResult(pointers.size(), pointers.get(pointers.size() - 1), 0, 0);
+    public static PublishResult of(List<WriteResult> results) {
+        return new PublishResult(
+                results.size(), results.get(results.size() - 1).pointer().orElse(null), 0, 0);
     }
 
-    public static PublishResult numbered(long first, List<Boolean> areNew) {
-        return new PublishResult(areNew.size(), null, first + areNew.size() - 1, Collections.frequency(areNew, false));
+    public static PublishResult numbered(long first, List<WriteResult> results) {
+        int duplicates = (int) results.stream().filter(WriteResult::isDuplicate).count();
+        return new PublishResult(results.size(), null, first + results.size() - 1, duplicates);
     }
 
     public PublishResult followedBy(PublishResult next) {

@@ -71,7 +71,8 @@ final class ProducerRegistryTest {
     }
 
     private boolean publish(ProducerRegistry registry, ProducerRegistry.Owner owner, int sequence) throws Exception {
-        return callOnContext(() -> registry.publish(NAME, owner, sequence, StreamRecord.of(new byte[] {1})));
+        return callOnContext(() -> registry.publish(NAME, owner, sequence, StreamRecord.of(new byte[] {1}))
+                .map(result -> !result.isDuplicate()));
     }
 
     private void expireIdleWriters() throws Exception {
@@ -93,8 +94,10 @@ final class ProducerRegistryTest {
     }
 
     private List<Boolean> request(ProducerRegistry registry, int first, int count) throws Exception {
-        return callOnContext(() ->
-                registry.publishRequest(NAME, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1}))));
+        return callOnContext(() -> registry.publishRequest(
+                        NAME, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1})))
+                .map(results ->
+                        results.stream().map(result -> !result.isDuplicate()).toList()));
     }
 
     @Test

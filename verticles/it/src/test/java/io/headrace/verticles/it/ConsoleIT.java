@@ -263,7 +263,7 @@ final class ConsoleIT {
         page.awaitText("records");
         shop.client()
                 .writer(new StreamName("keyed", "orders"), Serializers.utf8())
-                .writeRecords(Flowable.just(
+                .writeAll(Flowable.just(
                         StreamRecord.of("tea")
                                 .withKey("ann")
                                 .withTimestamp(Instant.parse("2026-01-02T03:04:05.678Z"))
@@ -337,7 +337,8 @@ final class ConsoleIT {
         // More than one page of events, ending with two numbers that are equal as doubles.
         writer.writeAll(Flowable.just("x")
                         .repeat(1_500)
-                        .concatWith(Flowable.just("{\"id\":9007199254740992}", "{\"id\":9007199254740993}")))
+                        .concatWith(Flowable.just("{\"id\":9007199254740992}", "{\"id\":9007199254740993}"))
+                        .map(StreamRecord::of))
                 .blockingAwait();
         page.navigate("#/streams/ids/long/events");
         page.await("document.querySelector('.value button')?.innerText.includes('9007199254740993')");
@@ -347,7 +348,10 @@ final class ConsoleIT {
         page.await("document.querySelector('.event pre')?.innerText.includes('\"id\": 9007199254740993')");
 
         // A burst that the time index cannot subdivide.
-        writer.writeAll(Flowable.just("x").repeat(9_000).concatWith(Flowable.just("last")))
+        writer.writeAll(Flowable.just("x")
+                        .repeat(9_000)
+                        .concatWith(Flowable.just("last"))
+                        .map(StreamRecord::of))
                 .blockingAwait();
         page.navigate("#/streams/ids/long/events");
         page.await("document.querySelector('.value button')?.innerText === 'last'");

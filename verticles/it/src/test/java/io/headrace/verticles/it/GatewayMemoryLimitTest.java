@@ -13,6 +13,7 @@ import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.AccessService;
@@ -208,7 +209,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     void disconnectsStalledPeersWhenUnsentBudgetIsExhausted() throws Exception {
         createStream("a", 1);
         client.writer(new StreamName(scope, "a"), Serializers.utf8())
-                .writeAll(Flowable.range(0, 1_000).map(i -> "x".repeat(1_000)))
+                .writeAll(Flowable.range(0, 1_000).map(i -> "x".repeat(1_000)).map(StreamRecord::of))
                 .blockingAwait();
         unsent = new UnsentBytesLimiter(new ByteBudget(BUDGET_BYTES));
         String path = events("a") + "?from=earliest&limit=1000";

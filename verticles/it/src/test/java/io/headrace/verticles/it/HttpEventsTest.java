@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.formats.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
@@ -308,7 +309,8 @@ final class HttpEventsTest extends GatewayTest {
                             .getBytes(StandardCharsets.US_ASCII));
             assertThat(slow.getInputStream().read()).isEqualTo('H');
             client.writer(new StreamName(scope, "a"), Serializers.bytes())
-                    .writeAll(Flowable.range(0, 30_000).map(i -> new byte[1_000]))
+                    .writeAll(
+                            Flowable.range(0, 30_000).map(i -> new byte[1_000]).map(StreamRecord::of))
                     .blockingAwait();
             long acknowledgementsAndBuffers = 20L << 20;
             assertThat(bytesRead() - before).isLessThan(acknowledgementsAndBuffers);

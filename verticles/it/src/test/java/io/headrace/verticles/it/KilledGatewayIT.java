@@ -10,6 +10,7 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.testkit.process.RestartableServer;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
@@ -40,7 +41,7 @@ final class KilledGatewayIT {
                     .ignoreElement()
                     .blockingAwait();
             client.writer(STREAM, Serializers.utf8())
-                    .writeAll(Flowable.just("milk", "tea"))
+                    .writeAll(Flowable.just("milk", "tea").map(StreamRecord::of))
                     .blockingAwait();
             ReaderGroup group = client.readerGroups("shop").group("g");
             try (TestWebSocketPeer first = join(server, "first")) {

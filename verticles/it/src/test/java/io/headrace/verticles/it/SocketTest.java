@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -316,7 +317,7 @@ final class SocketTest extends GatewayTest {
         try (TestWebSocketPeer slow = new TestWebSocketPeer(false, TestWebSocketPeer.JSON);
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             client.writer(new StreamName(scope, "a"), Serializers.bytes())
-                    .writeAll(Flowable.range(0, 1_000).map(i -> new byte[1_000]))
+                    .writeAll(Flowable.range(0, 1_000).map(i -> new byte[1_000]).map(StreamRecord::of))
                     .blockingAwait();
             long before = bytesRead();
             for (int i = 0; i < 64; i++) {
@@ -343,7 +344,8 @@ final class SocketTest extends GatewayTest {
                 HeadraceClient client = HeadraceClient.connect(server.controller())) {
             slow.send(subscribe("s", "earliest", Integer.MAX_VALUE));
             client.writer(new StreamName(scope, "a"), Serializers.bytes())
-                    .writeAll(Flowable.range(0, 30_000).map(i -> new byte[1_000]))
+                    .writeAll(
+                            Flowable.range(0, 30_000).map(i -> new byte[1_000]).map(StreamRecord::of))
                     .blockingAwait();
             long acknowledgementsAndBuffers = 20L << 20;
             assertThat(bytesRead() - before).isLessThan(acknowledgementsAndBuffers);

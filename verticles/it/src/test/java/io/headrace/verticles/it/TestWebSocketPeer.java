@@ -121,8 +121,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     void expectPublished(String id) throws InterruptedException {
         JsonObject response = nextJson();
         assertThat(response).isEqualTo(message("published", id).put("pointer", response.getString("pointer")));
-        assertThat(EventPointer.parse(response.getString("pointer")).hasOffset())
-                .isTrue();
+        assertThat(EventPointer.parse(response.getString("pointer")).offset()).isNotNegative();
     }
 
     JsonObject nextJson() throws InterruptedException {

@@ -103,7 +103,7 @@ public final class EventRoutes {
         long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
         return (index, batch) -> producers
                 .call(registry -> registry.publishRequest(name, first + index, batch))
-                .map(areNew -> PublishResult.numbered(first + index, areNew));
+                .map(results -> PublishResult.numbered(first + index, results));
     }
 
     private static Future<PublishResult> publishSingle(BatchTarget target, RecordParser parser, byte[] body) {

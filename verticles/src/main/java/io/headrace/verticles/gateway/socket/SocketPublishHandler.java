@@ -82,10 +82,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             long first = message.sequence();
             Name name = claim(new Name(message.stream(), message.producer()));
             store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
-                    .map(areNew -> PublishResult.numbered(first, areNew).addTo(response)));
+                    .map(results -> PublishResult.numbered(first, results).addTo(response)));
         } else {
             StreamName stream = message.stream();
-            store(id, bytes, () -> publisher.publishBatch(stream, events).map(pointers -> PublishResult.of(pointers)
+            store(id, bytes, () -> publisher.publishBatch(stream, events).map(results -> PublishResult.of(results)
                     .addTo(response)));
         }
     }
@@ -105,14 +105,14 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             StreamName stream = message.stream();
             store(id, bytes, () -> publisher
                     .publish(stream, event)
-                    .map(pointer -> EventJson.putPointer(SocketMessage.response("published", id), pointer)));
+                    .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
         }
     }
 
     private void publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
         store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
-                .map(isNew -> isNew ? response : response.put("duplicate", true)));
+                .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
     }
 
     /** Checks ownership on the registry's event loop, so that a queued call cannot take a producer back. */

@@ -89,7 +89,7 @@ final class SocketTransactionHandler {
     Future<Void> publish(UUID transaction, StreamRecord<byte[]> event) {
         Transaction<byte[]> target = find(transaction);
         Future<Void> done =
-                RxFutureAdapter.toFuture(context, target.writeRecord(event)).mapEmpty();
+                RxFutureAdapter.toFuture(context, target.write(event)).mapEmpty();
         pendingWrites.merge(transaction, done, (previous, last) -> previous.transform(ended -> last));
         return done;
     }

@@ -27,7 +27,7 @@ final class DirectOutput implements StreamOutput {
 
     @Override
     public void write(StreamRecord<byte[]> record) throws InterruptedException {
-        inFlight.send(writer.writeRecord(record), stream.toString(), record);
+        inFlight.send(writer.write(record), stream.toString(), record);
     }
 
     @Override

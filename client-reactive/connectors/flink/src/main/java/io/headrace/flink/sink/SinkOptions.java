@@ -37,7 +37,11 @@ public record SinkOptions(
             throw new IllegalArgumentException(
                     "sink name must be at most " + MAX_NAME_LENGTH + " characters long, got " + name.length());
         }
-        var unused = new WriterOptions(name.isEmpty() ? "sink" : name, maxBytesInFlight, deadline, lease);
+        var unused = WriterOptions.defaults()
+                .withName(name.isEmpty() ? "sink" : name)
+                .withMaxBytesInFlight(maxBytesInFlight)
+                .withDeadline(deadline)
+                .withLease(lease);
     }
 
     /**
@@ -45,6 +49,11 @@ public record SinkOptions(
      * writer stops on failure, because the task keeps writing until it sees the error.
      */
     WriterOptions forWriter(String writer, Duration writerLease) {
-        return new WriterOptions(writer, Long.MAX_VALUE, deadline, writerLease, true);
+        return WriterOptions.defaults()
+                .withName(writer)
+                .withMaxBytesInFlight(Long.MAX_VALUE)
+                .withDeadline(deadline)
+                .withLease(writerLease)
+                .withStopOnFailure(true);
     }
 }

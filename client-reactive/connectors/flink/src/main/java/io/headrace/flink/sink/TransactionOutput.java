@@ -8,8 +8,8 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
-import io.headrace.client.StreamTransactions;
 import io.headrace.client.Transaction;
+import io.headrace.client.admin.StreamTransactions;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.io.IOException;
@@ -87,7 +87,7 @@ final class TransactionOutput implements StreamOutput {
         StreamRecord<byte[]> keyed = record.keyBytes().isPresent() || format == StreamFormat.RECORDS
                 ? record
                 : record.withKey(SYNTHETIC_KEYS[nextKeyIndex++ & (SYNTHETIC_KEYS.length - 1)]);
-        inFlight.send(transaction.writeRecord(keyed), stream.toString(), keyed);
+        inFlight.send(transaction.write(keyed), stream.toString(), keyed);
     }
 
     private EventWriter<byte[]> writer() throws IOException, InterruptedException {

@@ -6,10 +6,10 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.connector.LeaseExpiryWaiter;
 import io.headrace.flink.FlinkProcessCluster;

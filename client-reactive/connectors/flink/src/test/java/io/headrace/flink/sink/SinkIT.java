@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
-import io.headrace.client.OpenTransaction;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.admin.OpenTransaction;
 import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.flink.FlinkJobUtils;

@@ -124,7 +124,7 @@ final class TablesIT {
                     + ", 'scan.bounded.mode' = 'latest-offset', 'sink.delivery-guarantee' = '" + guarantee + "')");
         }
         client.writer(from, Serializers.utf8())
-                .writeRecords(Flowable.fromIterable(records).startWithItem(StreamRecord.tombstone()))
+                .writeAll(Flowable.fromIterable(records).startWithItem(StreamRecord.tombstone()))
                 .blockingAwait();
 
         sql.executeSql("INSERT INTO `" + to.name() + "` SELECT n, `routing-key`, `timestamp`, headers FROM `"

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client;
+package io.headrace.client.admin;
 
+import io.headrace.client.EventReader;
+import io.headrace.client.SegmentRange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,9 @@ package io.headrace.client;
 
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.DeadLetterStream.ReplayResult;
+import io.headrace.client.admin.ReplayOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupState;
 import io.headrace.client.internal.group.ReaderGroupAdmin;
@@ -13,49 +16,30 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 
-/**
- * Lists and replays the {@link DeadLetter}s in a stream. Thread-safe.
- *
- * <p>Progress is stored in a reader group in the stream's scope, named {@code STREAM-replay-N}, where {@code N} is 0
- * unless the stream has been recreated. The group's end cut is the stream's tail at the start of the latest replay. Each
- * replay first finishes that range, and then resets the group to the range from there to the new tail. Deleting the group
- * makes all letters pending again.
- */
-public final class DeadLetterStream {
+/** Implements {@link DeadLetterStream} on one of the client's event loops. Thread-safe. */
+final class DefaultDeadLetterStream implements DeadLetterStream {
 
     /** Leaves room for the suffix of the group name. */
     private static final int MAX_NAME_PREFIX = 200;
-
-    /**
-     * The outcome of a replay.
-     *
-     * @param replayed the number of letters written
-     * @param skipped the number of repeated letters and other events passed over; see {@link ReplayOptions#skipInvalid}
-     * @param isComplete false if the replay stopped at {@link ReplayOptions#limit}, so that more may be pending
-     */
-    public record ReplayResult(long replayed, long skipped, boolean isComplete) {}
 
     private final LoopResources resources;
     private final StreamName stream;
     private final Administration administration;
     private final ReaderGroups groups;
 
-    DeadLetterStream(LoopResources resources, StreamName stream) {
+    DefaultDeadLetterStream(LoopResources resources, StreamName stream) {
         this.resources = resources;
         this.stream = stream;
         this.administration = new Administration(resources);
         this.groups = new ReaderGroups(() -> resources, stream.scope());
     }
 
-    /**
-     * Emits the events that have not been replayed, up to the current tail, one segment at a time. Pass them to
-     * {@link DeadLetter#of}. Fails with {@link NotFoundException} if the stream does not exist.
-     */
+    @Override
     public Flowable<Event<byte[]>> pending() {
         return pending(ReaderOptions.defaults());
     }
 
-    /** Like {@link #pending()}, with the given options for fetching data. */
+    @Override
     public Flowable<Event<byte[]>> pending(ReaderOptions options) {
         EventReader<byte[]> reader = new EventReader<>(
                 () -> resources,
@@ -94,37 +78,17 @@ public final class DeadLetterStream {
                 .concatWith(reader.from(ReadFrom.cut(end)).ranges()));
     }
 
-    /**
-     * Writes the pending letters back to their origin streams, one at a time and in key order, up to this stream's tail at
-     * the time of subscription. A letter keeps its value and key. If the target stores records, it also keeps its timestamp
-     * and original headers, and {@linkplain DeadLetter#replayedFor only its group receives it}. Letters with the same origin and
-     * group are merged. Each letter is written once, unless a crash, an outage or a cancellation interrupts the replay,
-     * which may repeat the letters of the last second.
-     *
-     * <p>Fails with {@link ProcessingException} at an event that is not a dead letter or cannot be written, and with
-     * {@link ConflictException} or {@link ClosedException} if another replay interferes. The next replay continues at
-     * the first event that was not written.
-     */
+    @Override
     public Single<ReplayResult> replay(ReplayOptions options) {
         return withReplayer(options, replayer -> withGroup(group -> replay(group, replayer)));
     }
 
-    /**
-     * Like {@link #replay(ReplayOptions)}, for one letter. Fails with {@link NotFoundException} unless it is pending. A
-     * concurrent replay may repeat it.
-     *
-     * @param letter the pointer of an event from {@link #pending()}
-     */
+    @Override
     public Single<ReplayResult> replay(EventPointer letter, ReplayOptions options) {
         return withReplayer(options, replayer -> resolve(letter, replayer::replay));
     }
 
-    /**
-     * Excludes a letter from listings and replays. It stays in the stream. Fails with {@link NotFoundException} unless it is
-     * pending.
-     *
-     * @param letter the pointer of an event from {@link #pending()}
-     */
+    @Override
     public Completable discard(EventPointer letter) {
         return resolve(letter, event -> Completable.complete());
     }

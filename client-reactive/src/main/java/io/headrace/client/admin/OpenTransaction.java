@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client;
+package io.headrace.client.admin;
 
+import io.headrace.client.Transaction;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;

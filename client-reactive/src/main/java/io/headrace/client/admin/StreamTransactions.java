@@ -1,14 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client;
+package io.headrace.client.admin;
 
-import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.Page;
-import io.headrace.client.internal.control.TransactionCalls;
+import io.headrace.client.ConflictException;
+import io.headrace.client.RejectedException;
+import io.headrace.client.Transaction;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import java.util.Collection;
-import java.util.List;
 import java.util.UUID;
 
 /**
@@ -17,18 +16,10 @@ import java.util.UUID;
  *
  * <p>Requires a Headrace server. On other servers, every operation except {@link #abort} fails with a
  * {@link RejectedException} caused by an {@link UnsupportedOperationException}.
+ *
+ * <p>Not to be implemented by applications: later versions may add methods.
  */
-public final class StreamTransactions {
-    private final LoopResources resources;
-    private final TransactionCalls calls;
-    private final StreamName stream;
-
-    StreamTransactions(LoopResources resources, StreamName stream) {
-        this.resources = resources;
-        this.calls = new TransactionCalls(resources.controller());
-        this.stream = stream;
-    }
-
+public interface StreamTransactions {
     /**
      * Commits prepared transactions atomically. Emits true once their events are guaranteed to become visible,
      * including when an identical call has already committed them. Emits false and commits nothing if the owner has
@@ -48,31 +39,17 @@ public final class StreamTransactions {
      * @param owner the owner passed to {@link Transaction#prepare}
      * @param number the commit number passed to {@link Transaction#prepare}
      */
-    public Single<Boolean> commitAll(Collection<UUID> transactions, String owner, long number) {
-        List<UUID> ids = List.copyOf(transactions);
-        return resources.loop().single(() -> calls.commitAll(stream, ids, owner, number));
-    }
+    Single<Boolean> commitAll(Collection<UUID> transactions, String owner, long number);
 
     /** Lists all incomplete transactions, oldest first. Completes empty if the stream does not exist. */
-    public Flowable<OpenTransaction> open() {
-        return Page.all(resources.loop(), 0L, after -> calls.listOpen(stream, after));
-    }
+    Flowable<OpenTransaction> open();
 
     /**
      * Aborts a transaction and discards its events. Fails with {@link ConflictException} if the transaction is
      * committed or unknown.
      */
-    public Completable abort(UUID transaction) {
-        return resources.loop().completable(() -> calls.abort(stream, transaction));
-    }
+    Completable abort(UUID transaction);
 
     /** Aborts all transactions that an owner has prepared and not committed. */
-    public Completable abortAll(String owner) {
-        return resources
-                .loop()
-                .single(() -> calls.abortBatch(stream, owner))
-                .repeat()
-                .takeUntil(remaining -> remaining == 0)
-                .ignoreElements();
-    }
+    Completable abortAll(String owner);
 }

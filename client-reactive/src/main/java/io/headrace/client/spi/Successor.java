@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.client;
+package io.headrace.client.spi;
 
+import io.headrace.client.StreamSegment;
 import java.util.List;
 
 /**
