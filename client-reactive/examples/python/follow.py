@@ -39,10 +39,10 @@ async def follow(url, stream, position="earliest", token=None):
                 if token:
                     await send(socket, "authenticate", token=token)
                     await receive(socket)
-                await send(socket, "subscribe", stream=stream, permits=PERMITS, **{"from": position})
+                await send(socket, "subscribe", stream=stream, permits=PERMITS, positions="event", **{"from": position})
                 while (message := await receive(socket))["op"] != "ended":
                     if message["op"] == "subscribed":
-                        position = message.get("from", position)
+                        position = message.get("position", position)
                     elif message["op"] == "event":
                         yield message
                         position = message["position"]

@@ -1,7 +1,7 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import { type ClientOptions, Connection } from './connection.js'
-import { Consumer, type ConsumerOptions, type Handler } from './consumer.js'
+import { type BatchHandler, type BatchOptions, Consumer, type ConsumerOptions, type Handler } from './consumer.js'
 import { GroupReader, type JoinOptions } from './group.js'
 import { Producer, type ProducerOptions } from './producer.js'
 import { type SubscribeOptions, Subscription } from './subscription.js'
@@ -23,6 +23,17 @@ export class HeadraceClient {
 
   /** Joins the reader group `scope/group`, and calls a handler for each event: concurrently, but in order for each key. */
   handle(group: string, handler: Handler, options: ConsumerOptions = {}): Consumer {
+    requireFunction(handler)
+    return this.handleBatches(group, ([delivery]) => handler(delivery), {
+      ...options,
+      concurrency: options.concurrency ?? 64,
+      batchSize: 1
+    })
+  }
+
+  /** Like `handle`, but passes the events that have arrived during the previous call together. */
+  handleBatches(group: string, handler: BatchHandler, options: BatchOptions = {}): Consumer {
+    requireFunction(handler)
     const consumer: Consumer = new Consumer(this.#connection, group, handler, options, () =>
       this.#consumers.delete(consumer)
     )
@@ -46,5 +57,11 @@ export class HeadraceClient {
       await Promise.allSettled([...this.#consumers].map(consumer => consumer.close()))
     }
     this.#connection.close()
+  }
+}
+
+function requireFunction(handler: unknown): void {
+  if (typeof handler !== 'function') {
+    throw new TypeError(`the handler must be a function, got ${typeof handler}`)
   }
 }

@@ -7,8 +7,8 @@ import { Session } from './session.js'
 
 export interface ClientOptions {
   /**
-   * An OpenID access token or a ticket. A function is called for each connection and halfway to each expiry. If it throws,
-   * it is called again later; to stop reconnecting, it throws a `HeadraceError` with status 403.
+   * An OpenID access token or a ticket. A function is called for each connection and halfway to each expiry. If it throws
+   * or its token is rejected, it is called again later; to stop reconnecting, it throws a `HeadraceError` with status 403.
    */
   token?: string | (() => string | Promise<string>)
   /** The heartbeat interval, 1 to 60 (default 10). A connection is replaced after two to three silent intervals. */
@@ -23,6 +23,7 @@ export interface ClientOptions {
 
 /** A subscription, group reader or producer, which outlives sockets. */
 export interface Channel {
+  readonly isProducer?: boolean
   /** Starts or resumes the work. Requests must use `id`, optionally followed by a dot and a suffix. */
   onStart(id: string): void
   onMessage(message: Message): void
@@ -32,9 +33,6 @@ export interface Channel {
   /** The client is closing, and the channel must detach. */
   onClose(): void
 }
-
-/** The number of consecutive rejected tokens at which the client gives up. */
-const MAX_REJECTED_TOKENS = 3
 
 /** The number of consecutive retries of a channel after which another gateway is tried. */
 const RETRIES_PER_GATEWAY = 3
@@ -61,7 +59,6 @@ export class Connection {
   #session?: Session
   #gateway = 0
   #lastId = 0
-  #rejectedTokens = 0
 
   constructor(addresses: string[], options: ClientOptions) {
     const heartbeatSeconds = requireRange('heartbeatSeconds', options.heartbeatSeconds ?? 10, 1, 60)
@@ -78,7 +75,7 @@ export class Connection {
   attach(channel: Channel): void {
     this.#channels.set(channel, { id: '', backoff: new Backoff() })
     if (this.#channels.size === 1) {
-      this.#backoff.attempts = this.#rejectedTokens = 0
+      this.#backoff.attempts = 0
       this.#connect()
     } else if (this.#session?.isReady) {
       this.#start(channel)
@@ -118,9 +115,7 @@ export class Connection {
   /** Moves all channels to the next gateway, or fails them if a new socket would not help. */
   reconnect(error: HeadraceError): void {
     this.#session?.close()
-    const isUnauthenticated =
-      error.status === 401 &&
-      (typeof this.#options.token !== 'function' || ++this.#rejectedTokens >= MAX_REJECTED_TOKENS)
+    const isUnauthenticated = error.status === 401 && typeof this.#options.token !== 'function'
     if (isUnauthenticated || FATAL_STATUSES.includes(error.status)) {
       this.#channels.forEach((_, channel) => this.#fail(channel, error))
       return
@@ -139,8 +134,10 @@ export class Connection {
     const url = this.#urls[this.#gateway]
     this.#session = new Session(url, this.#options, {
       onReady: () => {
-        this.#rejectedTokens = 0
-        this.#channels.forEach((_, channel) => this.#start(channel))
+        // Readers start first, so that they see the events that were published while the socket was opening.
+        const channels = [...this.#channels.keys()]
+        channels.filter(channel => !channel.isProducer).forEach(channel => this.#start(channel))
+        channels.filter(channel => channel.isProducer).forEach(channel => this.#start(channel))
         notify(this.#options.onConnect, url.host)
       },
       onMessage: message => this.#route(message),
@@ -159,9 +156,6 @@ export class Connection {
     } else if (message.op === 'heartbeat') {
       // An overloaded gateway accepts sockets and then closes them, so opening one does not count as success.
       this.#backoff.attempts = 0
-    } else if (message.op === 'joined') {
-      // The reader was closed while it was joining, when the server could not yet remove it.
-      this.send({ op: 'unsubscribe', id: message.id })
     }
   }
 

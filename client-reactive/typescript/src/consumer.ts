@@ -1,13 +1,14 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import type { Channel, Connection } from './connection.js'
-import { type Delivery, isStaleAnswer, toDelivery } from './delivery.js'
+import { type Delivery, isAnswered, isStaleAnswer, toDelivery } from './delivery.js'
 import { HeadraceError, requireRange } from './errors.js'
 import type { MemberOptions } from './group.js'
+import { Lease } from './lease.js'
 import { errorOf, type Message, randomName } from './protocol.js'
 
 export interface ConsumerOptions extends MemberOptions {
-  /** The maximum number of calls in progress, 1 to 1,000 (default 64). */
+  /** The maximum number of calls in progress, 1 to 1,000 (default 64, or 1 for batches). */
   concurrency?: number
   /** The seconds that `close` waits for the calls in progress (default 25). */
   drainTimeout?: number
@@ -15,6 +16,14 @@ export interface ConsumerOptions extends MemberOptions {
 
 /** Processes an event. Unless it answers the delivery itself, its result is an `ack`, and an error a `nack`. */
 export type Handler = (delivery: Delivery) => unknown
+
+export interface BatchOptions extends ConsumerOptions {
+  /** The maximum number of events in a call, 1 to 1,000 (default 100). */
+  batchSize?: number
+}
+
+/** Processes events with different keys. After an error, it is called again for each of them alone. */
+export type BatchHandler = (deliveries: Delivery[]) => unknown
 
 /** Calls a handler for this member's share of a group's events. It requests only as many events as it can start. */
 export class Consumer {
@@ -24,14 +33,20 @@ export class Consumer {
   readonly #options: MemberOptions
   readonly #concurrency: number
   readonly #drainTimeout: number
+  readonly #batchSize: number
 
   /** After a reconnect, a delivery waits here while a call of the previous membership has its key. */
   readonly #waiting = new Map<string, Delivery>()
   readonly #busyKeys = new Set<string>()
 
+  /** The deliveries of failed batches. */
+  readonly #isolated = new WeakSet<Delivery>()
+
   #settle!: (error?: HeadraceError) => void
   #state: 'running' | 'paused' | 'closing' | 'closed' = 'running'
   #id?: string
+  #lease?: Lease
+  #calls = 0
   #hasJoined = false
   #permits = 0
   #error?: HeadraceError
@@ -43,6 +58,7 @@ export class Consumer {
         return // joining would replace a successor with the same name
       }
       this.#id = id
+      this.#lease = new Lease(this.#options.sessionTimeout, () => this.connection.send({ op: 'ping', id }))
       this.#permits = 0
       this.connection.send({ ...this.#options, op: 'join', id, group: this.group, permits: 0 })
     },
@@ -58,13 +74,11 @@ export class Consumer {
   constructor(
     private readonly connection: Connection,
     private readonly group: string,
-    private readonly handler: Handler,
-    { concurrency = 64, drainTimeout = 25, reader = randomName(), ...options }: ConsumerOptions,
+    private readonly handler: BatchHandler,
+    { concurrency = 1, batchSize = 100, drainTimeout = 25, reader = randomName(), ...options }: BatchOptions,
     private readonly onClosed: () => void
   ) {
-    if (typeof handler !== 'function') {
-      throw new TypeError(`the handler must be a function, got ${typeof handler}`)
-    }
+    this.#batchSize = requireRange('batchSize', batchSize, 1, 1000)
     this.#options = { ...options, reader }
     this.#concurrency = requireRange('concurrency', concurrency, 1, 1000)
     this.#drainTimeout = requireRange('drainTimeout', drainTimeout, 0, 86_400)
@@ -111,6 +125,8 @@ export class Consumer {
         message.delivery,
         toDelivery(message, answer => answer.id === this.#id && this.connection.send(answer))
       )
+    } else if (message.op === 'pong') {
+      this.#lease?.onPong()
     } else if (message.op === 'recall') {
       this.#release(message.delivery)
     } else if (message.op === 'ended') {
@@ -126,14 +142,20 @@ export class Consumer {
   }
 
   #advance(): void {
-    for (const [id, delivery] of this.#waiting) {
-      const key = this.#options.keyOrder === false ? id : keyOf(delivery)
-      if (this.#state !== 'running') {
-        this.#release(id)
-      } else if (!this.#busyKeys.has(key)) {
-        this.#waiting.delete(id)
-        void this.#call(key, delivery)
+    while (
+      this.#state === 'running' &&
+      this.#calls < this.#concurrency &&
+      this.#waiting.size > 0 &&
+      this.#lease?.check()
+    ) {
+      const batch = this.#takeBatch()
+      if (batch.size === 0) {
+        break
       }
+      void this.#call(batch)
+    }
+    if (this.#state !== 'running') {
+      this.#waiting.forEach((_, id) => this.#release(id))
     }
     if (this.#state === 'running' && this.#hasJoined) {
       this.#grantPermits()
@@ -142,27 +164,55 @@ export class Consumer {
     }
   }
 
+  #keyOf(id: string, { stream, key, keyBase64, segment }: Delivery): string {
+    return this.#options.keyOrder === false ? id : `${stream}/${key ?? keyBase64 ?? segment}`
+  }
+
+  #takeBatch(): Map<string, Delivery> {
+    const batch = new Map<string, Delivery>()
+    for (const [id, delivery] of this.#waiting) {
+      const isAlone = delivery.attempt > 1 || this.#isolated.has(delivery)
+      if (!this.#busyKeys.has(this.#keyOf(id, delivery)) && !(isAlone && batch.size > 0)) {
+        this.#busyKeys.add(this.#keyOf(id, delivery))
+        this.#waiting.delete(id)
+        if (batch.set(id, delivery).size === this.#batchSize || isAlone) {
+          break
+        }
+      }
+    }
+    return batch
+  }
+
   #grantPermits(): void {
-    const permits = this.#concurrency - this.#busyKeys.size - this.#waiting.size - this.#permits
+    // The next batch fills while the calls are in progress.
+    const capacity = this.#batchSize === 1 ? this.#concurrency : (this.#concurrency + 1) * this.#batchSize
+    const permits = capacity - this.#busyKeys.size - this.#waiting.size - this.#permits
     if (permits > this.#permits) {
       this.#permits += permits
       this.connection.send({ op: 'permit', id: this.#id!, permits })
     }
   }
 
-  async #call(key: string, delivery: Delivery): Promise<void> {
-    this.#busyKeys.add(key)
+  async #call(batch: Map<string, Delivery>): Promise<void> {
+    const membership = this.#id
+    this.#calls++
     try {
-      await this.handler.call(undefined, delivery)
-      delivery.ack()
+      await this.handler.call(undefined, [...batch.values()])
+      batch.forEach(delivery => delivery.ack())
     } catch (error) {
-      if (this.#state === 'closing') {
-        delivery.release() // the application's shutdown may have caused the error
-      } else {
-        delivery.nack(error)
+      for (const [id, delivery] of batch) {
+        if (this.#state === 'closing') {
+          delivery.release() // the application's shutdown may have caused the error
+        } else if (batch.size === 1) {
+          delivery.nack(error)
+        } else if (membership === this.#id && !isAnswered(delivery)) {
+          this.#isolated.add(delivery)
+          this.#waiting.set(id, delivery)
+        }
       }
     }
-    this.#busyKeys.delete(key)
+    this.#calls--
+    batch.forEach((delivery, id) => this.#busyKeys.delete(this.#keyOf(id, delivery)))
     this.#advance()
   }
 
@@ -191,5 +241,3 @@ export class Consumer {
     this.#settle(this.#error)
   }
 }
-
-const keyOf = ({ stream, key, keyBase64, segment }: Delivery) => `${stream}/${key ?? keyBase64 ?? segment}`

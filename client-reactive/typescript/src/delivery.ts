@@ -1,7 +1,7 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import { requireRange } from './errors.js'
-import type { StreamEvent } from './events.js'
+import { type StreamEvent, toEvent } from './events.js'
 import type { Message } from './protocol.js'
 
 /** Overrides the retry policy for one failed attempt. */
@@ -30,6 +30,10 @@ export interface Delivery extends StreamEvent {
 const MAX_ERROR_CHARACTERS = 1000
 const MAX_DELAY_MILLIS = 86_400_000
 
+const unanswered = new WeakSet<Delivery>()
+
+export const isAnswered = (delivery: Delivery) => !unanswered.has(delivery)
+
 /** A stale answer does not end the membership, and its event is delivered again. */
 export const isStaleAnswer = (message: Message) => message.op === 'error' && message.field === 'delivery'
 
@@ -41,15 +45,12 @@ const describe = (error: unknown) =>
 
 /** @param send must drop the messages of a membership that has ended */
 export function toDelivery({ op: _, id, delivery, ...event }: Message, send: (message: Message) => void): Delivery {
-  let isAnswered = false
   const request = (op: string, fields?: object) => {
-    if (!isAnswered) {
-      isAnswered = op !== 'extend'
+    if (op === 'extend' ? unanswered.has(result) : unanswered.delete(result)) {
       send({ op, id, delivery, ...fields })
     }
   }
-  return {
-    ...(event as Delivery),
+  const answers: Pick<Delivery, 'ack' | 'nack' | 'release' | 'extendTimeout'> = {
     ack: () => request('ack'),
     nack: (error, { permanent, delayMillis } = {}) => {
       requireRange('delayMillis', delayMillis ?? 0, 0, MAX_DELAY_MILLIS)
@@ -58,4 +59,7 @@ export function toDelivery({ op: _, id, delivery, ...event }: Message, send: (me
     release: () => request('release'),
     extendTimeout: () => request('extend')
   }
+  const result: Delivery = Object.assign(toEvent(event) as Delivery, answers)
+  unanswered.add(result)
+  return result
 }

@@ -23,18 +23,41 @@ export interface Envelope {
   headers?: Header[]
 }
 
-/** A stored event. `segment` and `offset` identify it within its stream. */
-export interface StreamEvent extends Envelope {
+/** The position of a stored event. `segment` and `offset` identify it within its stream. */
+export interface EventLocation {
   segment: number
   offset: number
   /** The stored size in bytes, including framing. */
   size: number
 }
 
+/** A stored event. */
+export interface StreamEvent extends Envelope, EventLocation {
+  /** Parses the value as JSON. Returns null for a tombstone, and throws a `SyntaxError` for any other value that is not JSON. */
+  json<T = any>(): T
+  /** Returns the text of the last header with this name, or undefined if it is absent, null or binary. */
+  header(name: string): string | undefined
+}
+
+const EVENT_METHODS = {
+  json(this: Envelope) {
+    if (this.base64 !== undefined) {
+      throw new SyntaxError('the value is binary instead of JSON; use bytesOf')
+    }
+    return JSON.parse(this.text ?? 'null')
+  },
+  header(this: Envelope, name: string) {
+    return this.headers?.filter(header => header.name === name).at(-1)?.text
+  }
+}
+
+/** Adds the methods to the fields of a message. */
+export const toEvent = (fields: object): StreamEvent => Object.assign(Object.create(EVENT_METHODS), fields)
+
 /** A text value, or an envelope whose value may also be given as `bytes`. */
 export type Publishable = string | (Envelope & { bytes?: Uint8Array })
 
-const UTF8 = new TextEncoder()
+export const UTF8 = new TextEncoder()
 
 /** Returns the value of an event or header as bytes, or null if the value is null. */
 export function bytesOf({ text, base64 }: Envelope | Header): Uint8Array | null {
@@ -42,16 +65,4 @@ export function bytesOf({ text, base64 }: Envelope | Header): Uint8Array | null 
     return Uint8Array.from(atob(base64), character => character.charCodeAt(0))
   }
   return text === undefined ? null : UTF8.encode(text)
-}
-
-/** Encodes an event at once, so that a resend is unaffected by later changes to the object. */
-export function encode(event: Publishable): { json: string; size: number } {
-  const fields: Exclude<Publishable, string> = typeof event === 'string' ? { text: event } : event
-  const { text, bytes, tombstone, key, keyBase64, timestamp, headers } = fields
-  if ([text, bytes, fields.base64, tombstone || undefined].filter(value => value !== undefined).length !== 1) {
-    throw new TypeError('an event must have exactly one of text, bytes, base64 and tombstone')
-  }
-  const base64 = bytes ? btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')) : fields.base64
-  const json = JSON.stringify({ text, base64, tombstone, key, keyBase64, timestamp, headers })
-  return { json, size: UTF8.encode(json).length }
 }

@@ -3,6 +3,7 @@
 import type { Connection } from './connection.js'
 import { type Delivery, isStaleAnswer, toDelivery } from './delivery.js'
 import type { HeadraceError } from './errors.js'
+import { Lease } from './lease.js'
 import { type Message, randomName } from './protocol.js'
 import { Reader, type ReaderOptions } from './reader.js'
 
@@ -32,6 +33,8 @@ export interface JoinOptions extends MemberOptions, ReaderOptions {}
 export class GroupReader extends Reader<Delivery> {
   readonly #request: { op: string; group: string } & JoinOptions
   readonly #buffer = new Map<string, Delivery>()
+  #lease?: Lease
+  #current?: Delivery
 
   constructor(
     connection: Connection,
@@ -44,6 +47,7 @@ export class GroupReader extends Reader<Delivery> {
   }
 
   protected request(): { op: string } {
+    this.#lease = new Lease(this.#request.sessionTimeout, () => this.connection.send({ op: 'ping', id: this.id! }))
     return this.#request
   }
 
@@ -53,6 +57,8 @@ export class GroupReader extends Reader<Delivery> {
         message.delivery,
         toDelivery(message, answer => answer.id === this.id && this.connection.send(answer))
       )
+    } else if (message.op === 'pong') {
+      this.#lease?.onPong()
     } else if (message.op === 'recall') {
       this.#buffer.get(message.delivery)?.release()
       if (this.#buffer.delete(message.delivery)) {
@@ -71,8 +77,23 @@ export class GroupReader extends Reader<Delivery> {
 
   protected take(): Delivery | undefined {
     const [oldest] = this.#buffer
-    this.#buffer.delete(oldest?.[0])
-    return oldest?.[1]
+    this.#current = undefined
+    if (oldest && this.#lease?.check()) {
+      this.#buffer.delete(oldest[0])
+      this.#current = oldest[1]
+    }
+    return this.#current
+  }
+
+  /** Called when a loop throws or breaks. Without a failed attempt, a bad event would end every later loop too. */
+  override return(): Promise<IteratorResult<Delivery, undefined>> {
+    this.#current?.nack('the loop ended without answering the delivery')
+    return super.return()
+  }
+
+  override close(): void {
+    this.#buffer.forEach(delivery => delivery.release())
+    super.close()
   }
 
   protected discard(): void {

@@ -2,11 +2,11 @@
 
 export { HeadraceClient } from './client.js'
 export type { ClientOptions } from './connection.js'
-export type { Consumer, ConsumerOptions, Handler } from './consumer.js'
+export type { BatchHandler, BatchOptions, Consumer, ConsumerOptions, Handler } from './consumer.js'
 export type { Delivery, NackOptions } from './delivery.js'
 export { HeadraceError } from './errors.js'
 export { bytesOf } from './events.js'
-export type { Envelope, Header, Publishable, StreamEvent } from './events.js'
+export type { Envelope, EventLocation, Header, Publishable, StreamEvent } from './events.js'
 export type { GroupReader, JoinOptions, MemberOptions } from './group.js'
 export type { Producer, ProducerOptions } from './producer.js'
 export type { SubscribeOptions, Subscription } from './subscription.js'

@@ -2,7 +2,8 @@
 
 import type { Channel, Connection } from './connection.js'
 import { HeadraceError, requireRange } from './errors.js'
-import { encode, type Publishable } from './events.js'
+import { encode, type EncodedEvent } from './encoding.js'
+import type { EventLocation, Publishable } from './events.js'
 import { errorOf, type Message, randomName } from './protocol.js'
 
 export interface ProducerOptions {
@@ -45,6 +46,9 @@ class Deferred<T> {
 interface Batch {
   readonly events: string[]
   readonly stored: Deferred<void>
+  /** Applies to all events of a batch that was formed before the stream's format was known. */
+  readonly needsRecords: boolean
+  wantsLocations?: boolean
   size: number
   /** The number of the first event. It is assigned on the first send, after which the batch does not change. */
   sequence?: number
@@ -66,11 +70,13 @@ export class Producer {
   #pendingBytes = 0
   #nextSequence?: number
   #requestId?: string
+  #format?: string
   #mayConflictWithItself = false
   #isClosing = false
   #failure?: HeadraceError
 
   readonly #channel: Channel = {
+    isProducer: true,
     onStart: id => {
       this.#requestId = id
       if (this.#nextSequence === undefined) {
@@ -125,11 +131,16 @@ export class Producer {
   }
 
   /**
-   * Resolves once the event is durable. Concurrent calls are batched. Rejects without affecting other events if the event is
-   * too large (status 413) or `maxPendingBytes` is reached (status 429).
+   * Resolves once the event is durable, with its location. That is undefined if a lost connection has made the event a
+   * duplicate. Concurrent calls are batched. Rejects without affecting other events if the event is invalid (`TypeError`) or
+   * too large (status 413), or if `maxPendingBytes` is reached (status 429).
    */
-  async publish(event: Publishable): Promise<void> {
-    await this.#add(encode(event)).stored.promise
+  async publish(event: Publishable): Promise<EventLocation | undefined> {
+    const batch = this.#add(encode(event))
+    const index = batch.events.length - 1
+    batch.wantsLocations = true
+    await batch.stored.promise
+    return batch.response?.locations?.[index] ?? undefined
   }
 
   /** Publishes events, pausing the source at `maxPendingBytes`. Resolves once all are durable. */
@@ -137,8 +148,11 @@ export class Producer {
     let last: Batch | undefined
     for await (const event of events) {
       const encoded = encode(event)
+      if (encoded.needsRecords) {
+        await this.#initialSequence.promise // the format decides whether to stop at this event
+      }
       while (this.#batches.length > 0 && this.#pendingBytes + encoded.size > this.#maxPendingBytes) {
-        await this.#batches[0].stored.promise
+        await this.#awaitOldest()
       }
       last = this.#add(encoded)
     }
@@ -151,14 +165,42 @@ export class Producer {
     if (this.#failure) {
       throw this.#failure
     }
-    await this.#batches.at(-1)?.stored.promise
+    while (this.#batches.length > 0) {
+      await this.#awaitOldest()
+    }
     this.#initialSequence.reject(new HeadraceError(0, 'the producer is closed'))
     this.connection.detach(this.#channel)
   }
 
-  #add({ json, size }: { json: string; size: number }): Batch {
+  /** Rejects only if the producer has failed, because an invalid batch concerns only its callers. */
+  async #awaitOldest(): Promise<void> {
+    await this.#batches[0].stored.promise.catch(() => {})
+    if (this.#failure) {
+      throw this.#failure
+    }
+  }
+
+  #formatError(): TypeError {
+    return new TypeError(
+      `stream ${this.stream} stores only values; omit headers, timestamp and tombstone, or use a stream of records`
+    )
+  }
+
+  #setFormat(format?: string): void {
+    this.#format = format
+    for (const batch of this.#batches.filter(({ needsRecords }) => needsRecords && format === 'VALUES')) {
+      this.#batches.splice(this.#batches.indexOf(batch), 1)
+      this.#pendingBytes -= batch.size
+      batch.stored.reject(this.#formatError())
+    }
+  }
+
+  #add({ json, size, needsRecords }: EncodedEvent): Batch {
     if (this.#failure || this.#isClosing) {
       throw this.#failure ?? new HeadraceError(0, 'the producer is closed')
+    }
+    if (needsRecords && this.#format === 'VALUES') {
+      throw this.#formatError()
     }
     if (size > this.#maxEventBytes) {
       throw new HeadraceError(
@@ -173,8 +215,12 @@ export class Producer {
       )
     }
     let batch = this.#batches.at(-1)
-    if (!batch || !this.#hasRoom(batch, size)) {
-      batch = { events: [], size: 0, stored: new Deferred() }
+    if (
+      !batch ||
+      !this.#hasRoom(batch, size) ||
+      (this.#nextSequence === undefined && batch.needsRecords !== needsRecords)
+    ) {
+      batch = { events: [], size: 0, stored: new Deferred(), needsRecords }
       this.#batches.push(batch)
       queueMicrotask(() => this.#send())
     }
@@ -209,7 +255,8 @@ export class Producer {
         id: this.#idOf(batch),
         stream: this.stream,
         producer: this.id,
-        sequence: batch.sequence
+        sequence: batch.sequence,
+        locations: batch.wantsLocations
       })
       this.connection.send(`${fields.slice(0, -1)},"events":[${batch.events.join(',')}]}`)
     }
@@ -228,6 +275,7 @@ export class Producer {
       message.op === 'producer' ||
       (this.options.replay && this.#nextSequence === undefined && 'last' in message)
     ) {
+      this.#setFormat(message.format)
       this.#nextSequence = message.last + 1
       this.#initialSequence.resolve(message.last)
     } else if (message.op === 'error') {

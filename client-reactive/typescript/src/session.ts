@@ -10,6 +10,9 @@ const MAX_SILENT_INTERVALS = 3
 const MIN_RENEWAL_MILLIS = 1000
 const MAX_RENEWAL_MILLIS = 3_600_000
 
+/** The slowest link on which an announced large message still arrives. */
+const MIN_BYTES_PER_SECOND = 4096
+
 /** The renewal delay if the local clock considers an accepted token expired. */
 const SKEWED_RENEWAL_MILLIS = 30_000
 
@@ -111,7 +114,7 @@ export class Session {
     if (this.#state === 'closed') {
       return
     }
-    this.#silentIntervals = 0
+    this.#silentIntervals = -(message.nextSize ?? 0) / MIN_BYTES_PER_SECOND / this.options.heartbeatSeconds
     if (message.id !== AUTHENTICATE_ID) {
       this.listener.onMessage(message)
     } else if (message.op === 'authenticated') {

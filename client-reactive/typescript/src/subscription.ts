@@ -3,7 +3,7 @@
 import { type Connection, notify } from './connection.js'
 import { Cursor } from './cursor.js'
 import { HeadraceError } from './errors.js'
-import type { StreamEvent } from './events.js'
+import { type StreamEvent, toEvent } from './events.js'
 import type { Message } from './protocol.js'
 import { Reader, type ReaderOptions } from './reader.js'
 
@@ -61,7 +61,7 @@ export class Subscription extends Reader<StreamEvent> {
       this.#addPosition(new Cursor(message.position))
     }
     if (message.op === 'events') {
-      this.#buffer.push(...message.events)
+      this.#buffer.push(...message.events.map(toEvent))
     } else if (message.op === 'caughtUp') {
       this.#buffer.push(CAUGHT_UP)
     } else {

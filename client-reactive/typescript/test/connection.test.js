@@ -75,13 +75,23 @@ test('authenticates first and renews on the same socket despite a failing token 
   assert.equal((await accept()).last.token, 't4')
 })
 
-test('gives up after three rejected tokens', async t => {
+test('keeps asking for tokens while they are rejected', async t => {
   const { client, accept } = fixture(t, { token: () => 'bad' })
-  const events = client.subscribe('s/t')
-  for (let i = 0; i < 3; i++) {
+  client.subscribe('s/t')
+  for (let i = 0; i < 10; i++) {
     ;(await accept()).reply('error', { status: 401 })
   }
-  await assert.rejects(events.next(), { status: 401 })
+  const socket = await accept()
+  socket.reply('authenticated')
+  assert.equal(socket.last.op, 'subscribe')
+})
+
+test('waits for an announced large message', async t => {
+  const { client, accept, until } = fixture(t)
+  client.subscribe('s/t')
+  const socket = await accept()
+  socket.reply('heartbeat', { id: '', nextSize: 900_000 })
+  assert.equal(await until(() => socket.isClosed), 250_000)
 })
 
 test('retries an unavailable stream before trying another gateway', async t => {

@@ -112,3 +112,36 @@ test('group reader releases only the recalled events that it has not yielded', a
   assert.deepEqual(answers(socket), ['release b'])
   assert.equal((await reader.next()).value.text, 'c')
 })
+
+test('confirms its membership before a call that follows a long silence', async t => {
+  const { client, accept, until } = fixture(t)
+  const handled = []
+  client.handle('s/g', delivery => handled.push(delivery.key))
+  const socket = await accept()
+  socket.reply('joined')
+  await until(() => Date.now() > 0)
+  socket.reply('event', { delivery: 'a', key: 'a' })
+  assert.deepEqual([handled, socket.last.op], [[], 'ping'])
+  socket.reply('pong')
+  assert.deepEqual(handled, ['a'])
+})
+
+test('charges only the bad event of a batch', async t => {
+  const { client, accept } = fixture(t)
+  const calls = []
+  client.handleBatches('s/g', batch => {
+    calls.push(batch.map(delivery => delivery.key).join(''))
+    assert.ok(!calls.at(-1).includes('c'))
+  })
+  const socket = await accept()
+  socket.reply('joined')
+  for (const key of 'abcd') {
+    socket.reply('event', { delivery: key, key })
+  }
+  await settle()
+  assert.deepEqual(calls, ['a', 'bcd', 'b', 'c', 'd'])
+  assert.deepEqual(
+    socket.sent.filter(({ op }) => op === 'nack').map(({ delivery }) => delivery),
+    ['c']
+  )
+})

@@ -122,3 +122,26 @@ test('continues after an interrupted batch only if it will replay the same event
   assert.equal(await replaying.initialSequence(), 5)
   await assert.rejects(other.initialSequence(), { status: 409 })
 })
+
+test('rejects only invalid events, and locates the others', async t => {
+  const { client, accept } = fixture(t)
+  const producer = client.producer('s/t')
+  const invalid = [
+    '\ud83d',
+    { routingKey: 'k', text: 'a' },
+    { text: 1 },
+    { base64: '!' },
+    { text: 'a', headers: [{}] },
+    { tombstone: true }
+  ]
+  const first = producer.publish('a')
+  const rejections = invalid.map(event => assert.rejects(producer.publish(event), TypeError))
+  const last = producer.publish('b')
+  const socket = await accept()
+  socket.reply('producer', { last: 0, format: 'VALUES' })
+  socket.sent
+    .slice(1)
+    .forEach(({ id, sequence }) => socket.reply('published', { id, locations: [{ offset: sequence }] }))
+  await Promise.all(rejections)
+  assert.deepEqual([await first, await last], [{ offset: 1 }, { offset: 2 }])
+})

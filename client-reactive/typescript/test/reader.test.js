@@ -104,12 +104,28 @@ test('group reader answers once, survives stale answers and rejoins under its na
   await assert.rejects(reader.next(), { status: 409 })
 })
 
-test('group reader that is closed while joining leaves afterwards', async t => {
-  const { client, socket } = await subscribed(t)
-  client.join('s/g').close()
-  socket.reply('joined')
+test('charges only the delivery at which a loop throws', async t => {
+  const { client, accept } = fixture(t)
+  const deliveries = client.join('s/g')
+  const socket = await accept()
+  socket.reply('event', {
+    delivery: 'a',
+    text: '{"n":1}',
+    headers: [
+      { name: 'h', text: '1' },
+      { name: 'h', text: '2' }
+    ]
+  })
+  socket.reply('event', { delivery: 'b', text: 'oops' })
+  socket.reply('event', { delivery: 'c', text: '{}' })
+  await assert.rejects(async () => {
+    for await (const delivery of deliveries) {
+      assert.deepEqual([delivery.json(), delivery.header('h'), delivery.header('x')], [{ n: 1 }, '2', undefined])
+      delivery.ack()
+    }
+  }, SyntaxError)
   assert.deepEqual(
-    socket.sent.map(message => message.op),
-    ['subscribe', 'join', 'unsubscribe', 'unsubscribe']
+    socket.sent.slice(1, -1).map(({ op, delivery }) => `${op} ${delivery}`),
+    ['ack a', 'nack b', 'release c']
   )
 })

@@ -72,14 +72,22 @@ public final class EventJson {
 
     /** Returns an event with its pointer. */
     public static JsonObject withPointer(Event<byte[]> event) {
-        return putMetadata(valueOf(event), event);
+        return putPointer(putRecordFields(valueOf(event), event), event.pointer());
     }
 
     /** Returns an event with the parts of its pointer, whose size depends neither on the stream's name nor on its segments. */
     public static JsonObject compact(Event<byte[]> event) {
-        EventPointer pointer = event.pointer();
-        return putRecordFields(valueOf(event), event)
-                .put(SEGMENT, segmentOf(pointer).id())
+        return putCompactMetadata(valueOf(event), event);
+    }
+
+    /** Adds the fields of {@link #compact} other than the value. */
+    public static JsonObject putCompactMetadata(JsonObject json, Event<byte[]> event) {
+        return putLocation(putRecordFields(json, event), event.pointer());
+    }
+
+    /** Adds the segment ID, offset and size of an event. */
+    public static JsonObject putLocation(JsonObject json, EventPointer pointer) {
+        return json.put(SEGMENT, segmentOf(pointer).id())
                 .put(OFFSET, pointer.offset())
                 .put(SIZE, pointer.length());
     }
@@ -96,11 +104,6 @@ public final class EventJson {
     /** Returns the key in a request, or null if it has none. */
     static byte @Nullable [] keyOf(JsonBody body) {
         return bytes(body, KEY, KEY_BASE64);
-    }
-
-    /** Adds the fields of an event other than its value and position. */
-    public static JsonObject putMetadata(JsonObject json, Event<byte[]> event) {
-        return putPointer(putRecordFields(json, event), event.pointer());
     }
 
     private static JsonObject putRecordFields(JsonObject json, Event<byte[]> event) {

@@ -50,17 +50,12 @@ public final class ReadPositionFormat {
                 "the position " + problem + "; use a position that the server has returned");
     }
 
-    /** Formats a position for {@link #parse}. */
-    public static String format(Position position) {
-        return POSITION + Base64.getUrlEncoder().withoutPadding().encodeToString(position.toBytes());
-    }
-
     /** Formats a stream cut for {@link #parse}. */
     public static String format(StreamCut cut) {
         return CUT + cut.toText();
     }
 
-    /** Parses the output of {@link #format(Position)}. */
+    /** Parses a position in Pravega's format, which applications may have saved from version 0.3.0. */
     private static Position parsePosition(String text) {
         return Position.fromBytes(Base64.getUrlDecoder().decode(text.substring(POSITION.length())));
     }

@@ -47,7 +47,7 @@ public record ReadRequest(StreamName stream, ReadFrom from, EventFilter filter, 
         return count;
     }
 
-    /** Returns whether the start is reported as a stream cut, from which a peer can resume before its first event. */
+    /** Returns whether the start is reported as a position, from which a peer can resume before its first event. */
     public boolean reportsStart() {
         return !(from instanceof ReadFrom.Earliest || from instanceof ReadFrom.At);
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,12 @@ final class StreamCursorTest {
     @Test
     void isEquivalentToPreviousFormat() {
         ReadFrom previous = ReadPositionFormat.parse(
-                STREAM, ReadPositionFormat.format(StreamCursor.of(CUT).toPosition()));
+                STREAM,
+                "position:"
+                        + Base64.getUrlEncoder()
+                                .withoutPadding()
+                                .encodeToString(
+                                        StreamCursor.of(CUT).toPosition().toBytes()));
         assertThat(ReadPositionFormat.parse(STREAM, TEXT)).isEqualTo(previous);
     }
 

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":\"([^\"]*)\"");
 
-    /** An event and the reader position after it. */
-    record ReceivedEvent(String value, String position, String delivery) {}
+    /** An event and its delivery ID. */
+    record ReceivedEvent(String value, String delivery) {}
 
     private final LinkedBlockingQueue<String> responses = new LinkedBlockingQueue<>();
     private final LinkedBlockingQueue<ReceivedEvent> events = new LinkedBlockingQueue<>();
@@ -29,7 +29,7 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
     private WebSocketGroupMember(URI http) {
         socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
-                .subprotocols("headrace.json.v1")
+                .subprotocols("headrace.json.v2")
                 .buildAsync(URI.create("ws://" + http.getAuthority() + "/v1/socket"), this)
                 .join();
     }
@@ -54,7 +54,7 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
     }
 
     void acknowledge(ReceivedEvent event) {
-        send("{\"op\":\"acknowledge\",\"id\":\"g\",\"position\":\"" + event.position() + "\"}");
+        send("{\"op\":\"ack\",\"cumulative\":true,\"id\":\"g\",\"delivery\":\"" + event.delivery() + "\"}");
     }
 
     /** Counts a failed attempt, and leaves the group before the next one. */
@@ -112,9 +112,8 @@ final class WebSocketGroupMember implements WebSocket.Listener, AutoCloseable {
             String message = partialMessage.toString();
             partialMessage.setLength(0);
             if (field(message, "op").equals("event")) {
-                events.add(new ReceivedEvent(
-                        field(message, "text"), field(message, "position"), field(message, "delivery")));
-            } else {
+                events.add(new ReceivedEvent(field(message, "text"), field(message, "delivery")));
+            } else if (!field(message, "op").equals("recall")) {
                 responses.add(message);
             }
         }

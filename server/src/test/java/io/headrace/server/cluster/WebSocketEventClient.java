@@ -83,7 +83,10 @@ final class WebSocketEventClient implements EventClient {
     public ReadResult read(StreamName stream, int count) throws Exception {
         Connection connection = new Connection();
         try {
-            connection.send(request("subscribe", stream).put("from", "earliest").put("permits", count));
+            connection.send(request("subscribe", stream)
+                    .put("positions", "event")
+                    .put("from", "earliest")
+                    .put("permits", count));
             List<String> events = new ArrayList<>();
             while (events.size() < count) {
                 JsonObject message = connection.receive(HANG_SECONDS);

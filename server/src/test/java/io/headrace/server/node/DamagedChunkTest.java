@@ -135,7 +135,7 @@ final class DamagedChunkTest {
         StringBuilder received = new StringBuilder();
         CompletableFuture<String> failed = new CompletableFuture<>();
         WebSocket socket = HTTP.newWebSocketBuilder()
-                .subprotocols("headrace.json.v1")
+                .subprotocols("headrace.json.v2")
                 .buildAsync(URI.create("ws://" + http + "/v1/socket"), new WebSocket.Listener() {
                     @Override
                     public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
@@ -149,6 +149,7 @@ final class DamagedChunkTest {
         socket.sendText(
                         new JsonObject()
                                 .put("op", "subscribe")
+                                .put("positions", "event")
                                 .put("id", "s")
                                 .put("stream", STREAM)
                                 .put("from", "earliest")

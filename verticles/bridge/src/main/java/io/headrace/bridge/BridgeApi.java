@@ -98,6 +98,7 @@ final class BridgeApi {
         context.owner().setPeriodic(BridgeNotifier.TICK_MILLIS, timer -> notifier.tick());
         return Future.all(
                 register("headrace.append", this::append),
+                register("headrace.producer", this::lastSequence),
                 register("headrace.join", this::join),
                 register("headrace.checkpoint", this::checkpoint),
                 register("headrace.watch", notifier::watch));
@@ -195,6 +196,13 @@ final class BridgeApi {
             }
             return published(results);
         });
+    }
+
+    private Future<JsonObject> lastSequence(JsonBody body) {
+        SocketMessage request = SocketMessage.of(body.allowOnly(Set.of("stream", "producer")));
+        return producers
+                .lastSequenceForRequest(new ProducerRegistry.Name(request.stream(), request.producer()))
+                .map(last -> JsonObject.of("op", "producer", "last", last));
     }
 
     private static JsonObject published(List<JsonObject> results) {

@@ -5,10 +5,10 @@ import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.member.SocketMembership;
 import io.headrace.bridge.protocol.PeerFailure;
-import io.headrace.bridge.protocol.SocketFormat;
-import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Event;
+import io.headrace.formats.EventJson;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import io.netty.channel.Channel;
@@ -42,7 +42,7 @@ final class BridgeMember implements MemberPeer {
     private static final Logger LOG = LoggerFactory.getLogger(BridgeMember.class);
 
     /** The longest string that Vert.x decodes from JSON by default. */
-    private static final int MAX_FRAME_LENGTH = 20_000_000;
+    private static final int MAX_EVENT_LENGTH = 20_000_000;
 
     private static final int HEARTBEATS_PER_TIMEOUT = 10;
 
@@ -96,12 +96,17 @@ final class BridgeMember implements MemberPeer {
     }
 
     @Override
-    public Future<Void> send(SocketFrame frame) {
+    public Outgoing encode(JsonObject message, Event<byte[]> event) {
+        message.mergeIn(EventJson.compact(event));
+        return new Outgoing(EventJson.lengthOf(message), () -> enqueue(message));
+    }
+
+    private Future<Void> enqueue(JsonObject event) {
         if (next.events.isEmpty()) {
             // Lets the events that are already queued on the event loop join this batch.
             context.runOnContext(v -> sendBatch());
         }
-        next.events.add(new JsonObject(((SocketFrame.Text) frame).text()));
+        next.events.add(event);
         return next.released.future();
     }
 
@@ -244,11 +249,6 @@ final class BridgeMember implements MemberPeer {
     }
 
     @Override
-    public SocketFormat format() {
-        return SocketFormat.JSON;
-    }
-
-    @Override
     public @Nullable Channel channel() {
         return null;
     }
@@ -264,8 +264,8 @@ final class BridgeMember implements MemberPeer {
     }
 
     @Override
-    public int maxFrameLength() {
-        return MAX_FRAME_LENGTH;
+    public int maxEventLength() {
+        return MAX_EVENT_LENGTH;
     }
 
     @Override

@@ -181,7 +181,7 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
             return;
         }
         M message = item.encoder.apply(event);
-        // Measure the message, not the event: its position lists all segments.
+        // Measure the message, which can be much larger than the event.
         bytes += sink.lengthOf(message);
         boolean isLast = remaining == 0 || bytes >= batchBytes;
         context.runOnContext(nothing -> {

@@ -1,18 +1,27 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.protocol.SocketFormat;
-import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.client.Event;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The remote end of a {@link SocketMembership}: a WebSocket or an event bus address. */
 public interface MemberPeer {
-    SocketFormat format();
+    /**
+     * An event in the peer's representation.
+     *
+     * @param length the size in bytes or characters
+     * @param sender sends the event; the future completes when it no longer occupies memory
+     */
+    record Outgoing(int length, Supplier<Future<Void>> sender) {}
+
+    /** Combines a message's fields with an event. Called on the client's event loop. */
+    Outgoing encode(JsonObject message, Event<byte[]> event);
 
     /** See {@code EventFlow.Sink.channel}. */
     @Nullable
@@ -24,26 +33,19 @@ public interface MemberPeer {
     /** Returns the batch size per subscription, which shrinks as the peer adds subscriptions. */
     int batchBytes();
 
-    /** Returns the length of the largest frame that the peer can decode. A larger event is a permanent failure. */
-    default int maxFrameLength() {
+    /** Returns the length of the largest event that the peer can decode. A larger event is a permanent failure. */
+    default int maxEventLength() {
         return Integer.MAX_VALUE;
     }
 
     /** Returns whether the write queue is full. */
     boolean isFull();
 
-    /** Sends a frame. The future completes when the frame no longer occupies memory. */
-    Future<Void> send(SocketFrame frame);
+    void respond(JsonObject message);
 
-    default void respond(JsonObject message) {
-        var unused = send(format().encode(message));
-    }
-
-    /** Asks the peer to release a delivery that it has not started. Only version 2 of the protocol has this message. */
+    /** Asks the peer to release a delivery that it has not started. */
     default void recall(String id, String deliveryId) {
-        if (format() == SocketFormat.JSON_V2) {
-            respond(SocketMessage.response("recall", id).put(SocketMessage.DELIVERY, deliveryId));
-        }
+        respond(SocketMessage.response("recall", id).put(SocketMessage.DELIVERY, deliveryId));
     }
 
     /** Responds to a message with an error. */

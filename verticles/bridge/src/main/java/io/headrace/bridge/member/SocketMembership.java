@@ -4,10 +4,9 @@ package io.headrace.bridge.member;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.protocol.PeerFailure;
-import io.headrace.bridge.protocol.SocketFormat;
-import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.ClosedException;
+import io.headrace.client.DeadLetter;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.HandlerException;
@@ -15,9 +14,7 @@ import io.headrace.client.ProcessingException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
-import io.headrace.formats.EventJson;
 import io.headrace.formats.ProblemException;
-import io.headrace.formats.ReadPositionFormat;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Context;
@@ -42,25 +39,18 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
     /** Delivery pauses at this number of unacknowledged events. */
     static final int MAX_PENDING_EVENTS = 1_000;
 
-    /** Delivery pauses when the unacknowledged events and their positions reach this size. */
+    /** Delivery pauses when the unacknowledged events reach this size. */
     static final int MAX_PENDING_BYTES = 1 << 20;
 
     /** How long a membership outlives its connection, unless its session timeout is shorter. */
     private static final long GRACE_MILLIS = 3_000;
 
-    /** A delivery that the peer must answer. Its position lists all of the member's segments, or is its ID in version 2. */
-    private record SentEvent(Delivery<byte[]> delivery, String position) {
-        /** Includes large events, which are fetched again if they become dead letters. */
-        long bytes() {
-            return (long) position.length() + delivery.event().pointer().length();
-        }
-    }
-
-    /** An encoded event with its stream name and delivery ID. */
+    /** @param message null if the event was replayed for another group */
     record EncodedEvent(
-            SocketFrame frame, String stream, String position, String deliveryId, Delivery<byte[]> delivery) {}
+            MemberPeer.@Nullable Outgoing message, String stream, String deliveryId, Delivery<byte[]> delivery) {}
 
     private final String id;
+    private final String group;
     private final MemberPeer peer;
     private final Consumer<StreamName> checkStream;
     private final Context context;
@@ -75,7 +65,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
     private final AtomicLong deliveryCount = new AtomicLong();
 
     /** Keyed by delivery ID, in delivery order. */
-    private final Map<String, SentEvent> unacknowledged = new LinkedHashMap<>();
+    private final Map<String, Delivery<byte[]>> unacknowledged = new LinkedHashMap<>();
 
     /** Streams that have passed {@link #checkStream}. */
     private final Set<String> checked = new HashSet<>();
@@ -91,6 +81,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
      */
     SocketMembership(
             String id,
+            StreamName group,
             MemberPeer peer,
             Consumer<StreamName> checkStream,
             Context context,
@@ -98,6 +89,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
             Duration sessionTimeout,
             Runnable endHandler) {
         this.id = id;
+        this.group = group.toString();
         this.peer = peer;
         this.checkStream = checkStream;
         this.context = context;
@@ -128,13 +120,9 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
                 .put("stream", stream)
                 .put(SocketMessage.DELIVERY, deliveryId)
                 .put("attempt", delivery.attempt());
-        if (peer.format() == SocketFormat.JSON_V2) {
-            SocketFrame frame = peer.format().encode(message.mergeIn(EventJson.compact(event)));
-            return new EncodedEvent(frame, stream, deliveryId, deliveryId, delivery);
-        }
-        String position = ReadPositionFormat.format(event.position());
-        message.put(EventJson.POSITION, position);
-        return new EncodedEvent(peer.format().encodeEvent(message, event), stream, position, deliveryId, delivery);
+        // The client skips such events itself, unless they are too large to be read with their headers.
+        boolean isForeign = !DeadLetter.replayedFor(event).orElse(group).equals(group);
+        return new EncodedEvent(isForeign ? null : peer.encode(message, event), stream, deliveryId, delivery);
     }
 
     public void permit(long count) {
@@ -145,19 +133,14 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
         flow.pump();
     }
 
-    /** Acknowledges all unanswered deliveries up to and including the one with the given position. */
-    public void acknowledgeUpTo(String position) {
-        if (unacknowledged.values().stream().noneMatch(sent -> sent.position.equals(position))) {
-            throw ProblemException.badField(EventJson.POSITION, "must identify a delivered, unacknowledged event");
-        }
-        SentEvent last;
-        boolean isAccepted;
-        do {
-            last = remove(unacknowledged.keySet().iterator().next());
-            isAccepted = last.delivery.ack();
-        } while (!last.position.equals(position));
-        flow.pump();
-        requireAccepted(isAccepted);
+    /** Acknowledges a delivery and all unanswered ones before it. */
+    public void ackUpTo(String deliveryId) {
+        var unused = find(deliveryId);
+        unacknowledged.keySet().stream()
+                .takeWhile(earlier -> !earlier.equals(deliveryId))
+                .toList()
+                .forEach(earlier -> remove(earlier).ack());
+        ack(deliveryId);
     }
 
     public void ack(String deliveryId) {
@@ -170,12 +153,12 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
 
     /** Returns a delivery without counting an attempt. */
     public void release(String deliveryId) {
-        remove(deliveryId).delivery.release();
+        remove(deliveryId).release();
         flow.pump();
     }
 
     public void extendTimeout(String deliveryId) {
-        find(deliveryId).delivery.extendTimeout();
+        find(deliveryId).extendTimeout();
     }
 
     /**
@@ -184,21 +167,21 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
      * @return false if the delivery is stale, in which case the event will be delivered again
      */
     public boolean answer(String deliveryId, @Nullable Exception error) {
-        Delivery<byte[]> delivery = remove(deliveryId).delivery;
+        Delivery<byte[]> delivery = remove(deliveryId);
         boolean isAccepted = error == null ? delivery.ack() : delivery.nack(error);
         flow.pump();
         return isAccepted;
     }
 
-    private SentEvent remove(String deliveryId) {
-        SentEvent sent = find(deliveryId);
+    private Delivery<byte[]> remove(String deliveryId) {
+        Delivery<byte[]> sent = find(deliveryId);
         unacknowledged.remove(deliveryId);
-        unacknowledgedBytes -= sent.bytes();
+        unacknowledgedBytes -= sent.event().pointer().length();
         return sent;
     }
 
-    private SentEvent find(String deliveryId) {
-        SentEvent sent = unacknowledged.get(deliveryId);
+    private Delivery<byte[]> find(String deliveryId) {
+        Delivery<byte[]> sent = unacknowledged.get(deliveryId);
         if (sent == null) {
             throw ProblemException.badField(
                     SocketMessage.DELIVERY,
@@ -247,7 +230,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
 
     @Override
     public int lengthOf(EncodedEvent event) {
-        return event.frame.length();
+        return event.message == null ? 0 : event.message.length();
     }
 
     @Override
@@ -277,18 +260,23 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
                 return Future.succeededFuture();
             }
         }
-        if (event.frame.length() > peer.maxFrameLength()) {
-            event.delivery.nack(HandlerException.permanent(
-                    new PeerFailure("the event takes " + event.frame.length() + " characters as JSON, but the limit is "
-                            + peer.maxFrameLength() + "; read it with a Java client")));
+        MemberPeer.Outgoing message = event.message;
+        if (message == null) {
+            event.delivery.ack();
             flow.permit(1);
             return Future.succeededFuture();
         }
-        SentEvent sent = new SentEvent(event.delivery, event.position);
-        unacknowledged.put(event.deliveryId, sent);
-        unacknowledgedBytes += sent.bytes();
+        if (message.length() > peer.maxEventLength()) {
+            event.delivery.nack(HandlerException.permanent(
+                    new PeerFailure("the event takes " + message.length() + " characters as JSON, but the limit is "
+                            + peer.maxEventLength() + "; read it with a Java client")));
+            flow.permit(1);
+            return Future.succeededFuture();
+        }
+        unacknowledged.put(event.deliveryId, event.delivery);
+        unacknowledgedBytes += event.delivery.event().pointer().length();
         watchRecall(event.deliveryId, event.delivery);
-        return peer.send(event.frame);
+        return message.sender().get();
     }
 
     private void watchRecall(String deliveryId, Delivery<?> delivery) {

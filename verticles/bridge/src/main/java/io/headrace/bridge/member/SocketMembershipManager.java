@@ -89,8 +89,8 @@ public final class SocketMembershipManager {
                 .reader(reader.name, Serializers.bytes())
                 .with(EventFlow.readerOptions(peer.batchBytes()))
                 .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, SocketMembership.MAX_PENDING_BYTES));
-        SocketMembership member =
-                new SocketMembership(id, peer, checkStream, context, largeEvents, options.sessionTimeout(), endHandler);
+        SocketMembership member = new SocketMembership(
+                id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), endHandler);
         member.join(groupReader.deliveries(), permits);
         return member;
     }

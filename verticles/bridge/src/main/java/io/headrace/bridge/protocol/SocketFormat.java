@@ -4,29 +4,31 @@ package io.headrace.bridge.protocol;
 import io.headrace.client.Event;
 import io.headrace.formats.EventJson;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * WebSocket message encodings, selected by subprotocol. The binary encoding carries raw event bytes:
  *
  * <pre>
- * u8   version, always 1
+ * u8   version, always 2
  * u8   op code
  * u32  length of the fields in bytes, big-endian
  * ...  JSON protocol fields except op, text and base64, as a UTF-8 JSON object; empty means {}
  * ...  the event, if any: all remaining bytes
  * </pre>
+ *
+ * An {@code events} message concatenates its values, and gives each event a {@code length}.
  */
 public enum SocketFormat {
-    JSON("headrace.json.v1"),
-    /** Like {@link #JSON}, but events carry no position, and those of a subscription are batched. */
-    JSON_V2("headrace.json.v2"),
+    JSON("headrace.json.v2"),
 
-    BINARY("headrace.binary.v1") {
+    BINARY("headrace.binary.v2") {
         @Override
         public SocketFrame encode(JsonObject message) {
             return encode(message, new byte[0]);
@@ -49,7 +51,10 @@ public enum SocketFormat {
         }
     };
 
-    static final byte VERSION = 1;
+    /** Accepted in the handshake only to explain the rejection, because browsers hide why a handshake has failed. */
+    private static final List<String> RETIRED = List.of("headrace.json.v1", "headrace.binary.v1");
+
+    static final byte VERSION = 2;
     static final int HEADER_BYTES = 6;
 
     private final String subProtocol;
@@ -62,9 +67,15 @@ public enum SocketFormat {
         return subProtocol;
     }
 
-    /** Returns the supported WebSocket subprotocols. */
+    /** Returns the subprotocols to accept in a handshake. */
     public static List<String> subProtocols() {
-        return List.of(JSON_V2.subProtocol, JSON.subProtocol, BINARY.subProtocol);
+        return Stream.concat(Arrays.stream(values()).map(SocketFormat::subProtocol), RETIRED.stream())
+                .toList();
+    }
+
+    /** Returns whether the negotiated subprotocol belongs to version 1. */
+    public static boolean isRetired(@Nullable String subProtocol) {
+        return subProtocol != null && RETIRED.contains(subProtocol);
     }
 
     /** Returns the format for the negotiated subprotocol, defaulting to JSON. */
@@ -85,7 +96,19 @@ public enum SocketFormat {
 
     /** Encodes a message together with an event's value and metadata. */
     public SocketFrame encodeEvent(JsonObject message, Event<byte[]> event) {
-        EventJson.putMetadata(message, event);
+        EventJson.putCompactMetadata(message, event);
         return event.isTombstone() ? encode(message) : encode(message, event.value());
+    }
+
+    /** Encodes an {@code events} message of the binary protocol. */
+    public static SocketFrame encodeBinaryBatch(String id, List<Event<byte[]>> events) {
+        JsonArray metadata = new JsonArray();
+        Buffer values = Buffer.buffer();
+        for (Event<byte[]> event : events) {
+            byte[] value = event.isTombstone() ? new byte[0] : event.value();
+            metadata.add(EventJson.putCompactMetadata(new JsonObject(), event).put("length", value.length));
+            values.appendBytes(value);
+        }
+        return BINARY.encode(SocketMessage.response("events", id).put("events", metadata), values.getBytes());
     }
 }

@@ -33,7 +33,7 @@ public final class SocketMessage {
     private static final Duration MAX_WAIT = Duration.ofDays(1);
     private static final String EVENTS = "events";
     private static final Set<String> BATCH_FIELDS =
-            Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction");
+            Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction", "locations");
     private static final int MAX_BATCH_EVENTS = 1_000;
     private static final int MAX_ID_LENGTH = 64;
     private static final int MIN_SESSION_SECONDS = 2;
@@ -110,6 +110,10 @@ public final class SocketMessage {
             }
         } else {
             String name = body.text("op");
+            if (name.equals("acknowledge")) {
+                throw body.badField(
+                        "op", "acknowledge belongs to protocol version 1; send ack with delivery and cumulative");
+            }
             op = SocketOp.forName(name);
             if (op == null) {
                 throw ProblemException.badField("op", "must be one of " + SocketOp.names() + ", got \"" + name + "\"");
@@ -289,9 +293,23 @@ public final class SocketMessage {
         return HandlerException.retryAfter(Duration.ofMillis(body.number(DELAY, 0, MAX_WAIT.toMillis())), failure);
     }
 
-    /** Returns the event position that a group member acknowledges. */
-    public String position() {
-        return body.text(EventJson.POSITION);
+    /** Returns whether an acknowledgement also covers the earlier deliveries. */
+    public boolean isCumulative() {
+        return body.flag("cumulative");
+    }
+
+    /** Returns whether a publisher has asked for the location of each event. */
+    public boolean wantsLocations() {
+        return body.flag("locations");
+    }
+
+    /** Returns whether a subscriber has asked for one message with a position for each event. */
+    public boolean wantsEventPositions() {
+        String mode = body.textOr("positions", "batch");
+        if (!mode.equals("batch") && !mode.equals("event")) {
+            throw body.badField("positions", "must be batch or event, got \"" + mode + "\"");
+        }
+        return mode.equals("event");
     }
 
     public static JsonObject response(String op, String id) {

@@ -16,8 +16,8 @@ public enum SocketOp {
     PUBLISH(
             1,
             "publish",
-            "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events"),
-    SUBSCRIBE(2, "subscribe", "stream from permits key keyBase64 header caughtUp"),
+            "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events locations"),
+    SUBSCRIBE(2, "subscribe", "stream from permits key keyBase64 header caughtUp positions"),
     PERMIT(3, "permit", "permits"),
     UNSUBSCRIBE(4, "unsubscribe", ""),
     PRODUCER(5, "producer", "stream producer"),
@@ -30,8 +30,8 @@ public enum SocketOp {
             11,
             "join",
             "group reader streams from permits sessionTimeout ackTimeout keyOrder maxAttempts onFailure deadLetterStream"),
-    ACKNOWLEDGE(12, "acknowledge", "position"),
-    ACK(13, "ack", "delivery"),
+    // Code 12 belongs to version 1.
+    ACK(13, "ack", "delivery cumulative"),
     NACK(14, "nack", "delivery error permanent delayMillis"),
     PING(15, "ping", ""),
     AUTHENTICATE(16, "authenticate", "token"),
@@ -43,6 +43,9 @@ public enum SocketOp {
 
     private static final Map<String, SocketOp> BY_NAME =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(SocketOp::text, Function.identity()));
+
+    private static final Map<Integer, SocketOp> BY_CODE =
+            Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(SocketOp::code, Function.identity()));
 
     private static final Map<SocketOp, Set<String>> FIELDS = Arrays.stream(values())
             .collect(Collectors.toUnmodifiableMap(
@@ -85,7 +88,7 @@ public enum SocketOp {
     }
 
     static @Nullable SocketOp forCode(int code) {
-        return code >= 1 && code <= values().length ? values()[code - 1] : null;
+        return BY_CODE.get(code);
     }
 
     /** Returns all operation names as a comma-separated list. */

@@ -124,6 +124,13 @@ public final class ProducerRegistry {
         });
     }
 
+    /** Like {@link #lastSequence}, without a connection. Uses a new writer, because a shared one may be outdated. */
+    public Future<Long> lastSequenceForRequest(Name name) {
+        ProducerState state = acquire(name, REQUESTS);
+        state.closeWriter();
+        return withWriter(name, state, NumberedWriter::last);
+    }
+
     /** Publishes an event. Completes once it is durable. */
     public Future<WriteResult> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
         return write(name, owner, sequence, 1, writer -> writer.write(sequence, event)

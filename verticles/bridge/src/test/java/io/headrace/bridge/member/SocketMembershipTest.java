@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.bridge.protocol.SocketFormat;
-import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
@@ -17,6 +15,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Position;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ProcessingException;
+import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
@@ -31,7 +30,6 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +45,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests the limits on unacknowledged events and the errors sent when a membership ends. */
 @ExtendWith(VertxExtension.class)
 final class SocketMembershipTest {
-    private static final int SEGMENTS = 1_000;
 
     private Context context;
 
@@ -76,8 +73,11 @@ final class SocketMembershipTest {
         final BlockingQueue<ProblemException> errors = new LinkedBlockingQueue<>();
 
         @Override
-        public SocketFormat format() {
-            return SocketFormat.JSON;
+        public Outgoing encode(JsonObject message, Event<byte[]> event) {
+            return new Outgoing(1, () -> {
+                respond(message);
+                return Future.succeededFuture();
+            });
         }
 
         @Override
@@ -101,9 +101,8 @@ final class SocketMembershipTest {
         }
 
         @Override
-        public Future<Void> send(SocketFrame frame) {
-            events.add(new JsonObject(((SocketFrame.Text) frame).text()));
-            return Future.succeededFuture();
+        public void respond(JsonObject message) {
+            events.add(message);
         }
 
         @Override
@@ -154,6 +153,7 @@ final class SocketMembershipTest {
     private SocketMembership join(Flowable<Event<byte[]>> events, boolean isStale) {
         SocketMembership member = new SocketMembership(
                 "g",
+                StreamName.of("s/g"),
                 peer,
                 stream -> {
                     if (!stream.name().equals("a")) {
@@ -177,7 +177,7 @@ final class SocketMembershipTest {
 
     private void acknowledge(SocketMembership member, JsonObject event) throws Exception {
         onLoop(() -> {
-            member.acknowledgeUpTo(event.getString("position"));
+            member.ackUpTo(event.getString("delivery"));
             return true;
         });
     }
@@ -190,7 +190,7 @@ final class SocketMembershipTest {
 
     @Test
     void suggestsRejoinAfterAckTimeout() throws Exception {
-        join(Flowable.error(new ProcessingException(event(1, 1).pointer(), "was not acknowledged", null)));
+        join(Flowable.error(new ProcessingException(event(1).pointer(), "was not acknowledged", null)));
         ProblemException error = next(peer.errors);
         assertThat(error.status()).isEqualTo(408);
         assertThat(error).hasMessageContaining("join again");
@@ -198,24 +198,23 @@ final class SocketMembershipTest {
 
     @Test
     void reportsStaleAcknowledgement() throws Exception {
-        SocketMembership member = join(Flowable.just(event(1, 1)).concatWith(Flowable.never()), true);
+        SocketMembership member = join(Flowable.just(event(1)).concatWith(Flowable.never()), true);
         String delivery = next(peer.events).getString("delivery");
         assertThat(onLoop(() -> catchThrowable(() -> member.ack(delivery))))
                 .isInstanceOf(ProblemException.class)
                 .hasMessageContaining("is stale");
     }
 
-    /** A position lists all of the member's segments. */
     @Test
-    void limitsUnacknowledgedEventsByPositionSize() throws Exception {
-        SocketMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number, SEGMENTS)));
+    void limitsUnacknowledgedEvents() throws Exception {
+        SocketMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number)));
         while (!onLoop(member::isFull)) {
             Thread.onSpinWait();
         }
-        assertThat(peer.events).hasSizeLessThan(50);
-        for (int i = 1; i <= 100; i++) {
+        assertThat(peer.events).hasSizeLessThan(SocketMembership.MAX_PENDING_EVENTS + EventFlow.MAX_BATCH_EVENTS);
+        for (int i = 1; i <= 2 * SocketMembership.MAX_PENDING_EVENTS; i++) {
             acknowledge(member, next(peer.events));
-            assertThat(next(acknowledged)).isEqualTo(event(i, SEGMENTS).position());
+            assertThat(next(acknowledged)).isEqualTo(event(i).position());
         }
     }
 
@@ -230,20 +229,15 @@ final class SocketMembershipTest {
     /** Simulates a stream being added to the group after the peer has joined. */
     @Test
     void leavesGroupOnEventFromUnauthorizedStream() throws Exception {
-        Event<byte[]> foreign =
-                new Event<>(new byte[0], new EventPointer("s/b/0.#epoch.0", 0, 8), event(2, 1)::position);
-        join(Flowable.just(event(1, 1), foreign, foreign).concatWith(Flowable.never()));
+        Event<byte[]> foreign = new Event<>(new byte[0], new EventPointer("s/b/0.#epoch.0", 0, 8), event(2)::position);
+        join(Flowable.just(event(1), foreign, foreign).concatWith(Flowable.never()));
         assertThat(next(peer.errors).status()).isEqualTo(403);
         assertThat(onLoop(() -> List.copyOf(peer.errors))).isEmpty();
         assertThat(peer.events).extracting(event -> event.getString("stream")).containsExactly("s/a");
     }
 
-    private static Event<byte[]> event(int number, int segments) {
-        Map<String, SegmentPosition> offsets = new HashMap<>();
-        for (int i = 0; i < segments; i++) {
-            offsets.put("s/a/" + i + ".#epoch.0", new SegmentPosition(number, Optional.empty()));
-        }
-        Position position = new Position(offsets);
+    private static Event<byte[]> event(int number) {
+        Position position = new Position(Map.of("s/a/0.#epoch.0", new SegmentPosition(number, Optional.empty())));
         return new Event<>(new byte[0], new EventPointer("s/a/0.#epoch.0", number, 8), () -> position);
     }
 }

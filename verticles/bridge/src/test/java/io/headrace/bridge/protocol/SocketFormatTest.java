@@ -4,6 +4,9 @@ package io.headrace.bridge.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.Position;
 import io.headrace.client.StreamName;
 import io.headrace.formats.ProblemException;
 import io.vertx.core.buffer.Buffer;
@@ -11,6 +14,8 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +35,7 @@ final class SocketFormatTest {
     void parsesBinaryPublish() {
         String fields = "{\"id\":\"p\",\"stream\":\"a/b\",\"key\":\"k\",\"producer\":\"q\",\"sequence\":7}";
         assertThat(fields).hasSize(0x3f);
-        SocketMessage message = SocketMessage.parse(bytes("01 01 0000003f", fields, "ff 00 fe"));
+        SocketMessage message = SocketMessage.parse(bytes("02 01 0000003f", fields, "ff 00 fe"));
         assertThat(message.op()).isEqualTo(SocketOp.PUBLISH);
         assertThat(message.id()).isEqualTo("p");
         assertThat(message.stream()).isEqualTo(StreamName.of("a/b"));
@@ -42,7 +47,7 @@ final class SocketFormatTest {
 
     @Test
     void acceptsEmptyFields() {
-        SocketMessage message = SocketMessage.parse(bytes("01 04 00000000", "", ""));
+        SocketMessage message = SocketMessage.parse(bytes("02 04 00000000", "", ""));
         assertThat(message.op()).isEqualTo(SocketOp.UNSUBSCRIBE);
         assertThat(message.id()).isEmpty();
     }
@@ -51,12 +56,25 @@ final class SocketFormatTest {
     void encodesBinaryResponses() {
         JsonObject published = SocketMessage.response("published", "p").put("sequence", 7);
         assertThat(bytesOf(SocketFormat.BINARY.encode(published)))
-                .isEqualTo(bytes("01 81 00000017", "{\"id\":\"p\",\"sequence\":7}", ""));
+                .isEqualTo(bytes("02 81 00000017", "{\"id\":\"p\",\"sequence\":7}", ""));
         JsonObject event = SocketMessage.response("event", "s").put("position", "position:AA");
         assertThat(bytesOf(SocketFormat.BINARY.encode(event, new byte[] {1, (byte) 0x80})))
-                .isEqualTo(bytes("01 fe 00000023", "{\"id\":\"s\",\"position\":\"position:AA\"}", "01 80"));
+                .isEqualTo(bytes("02 fe 00000023", "{\"id\":\"s\",\"position\":\"position:AA\"}", "01 80"));
         // Encoding must not modify its input.
         assertThat(event.getString("op")).isEqualTo("event");
+    }
+
+    @Test
+    void concatenatesValuesOfBinaryBatch() {
+        Event<byte[]> event =
+                new Event<>(new byte[] {1, 2}, new EventPointer("a/b/3.#epoch.0", 5, 10), () -> new Position(Map.of()));
+        String metadata = "{\"segment\":3,\"offset\":5,\"size\":10,\"length\":2}";
+
+        assertThat(bytesOf(SocketFormat.encodeBinaryBatch("s", List.of(event, event))))
+                .isEqualTo(bytes(
+                        "02 fb 00000071",
+                        "{\"id\":\"s\",\"events\":[" + metadata + "," + metadata + "]}",
+                        "01 02 01 02"));
     }
 
     @Test
@@ -71,15 +89,15 @@ final class SocketFormatTest {
     @Test
     void rejectsMalformedMessages() {
         assertRejected("", "", "at least 6 bytes");
-        assertRejected("01 01 000000", "", "at least 6 bytes");
-        assertRejected("02 01 00000000", "", "version must be 1");
-        assertRejected("01 00 00000000", "", "code 0");
-        assertRejected("01 13 00000000", "", "code 19");
-        assertRejected("01 01 00000003", "{}", "do not fit");
-        assertRejected("01 01 ffffffff", "{}", "do not fit");
-        assertRejected("01 01 00000002", "[]", "not a JSON object");
-        assertRejected("01 04 0000000b", "{\"op\":\"pu\"}", "binary message must not contain the fields");
-        assertRejected("01 04 00000000", "{}", "must not contain an event");
+        assertRejected("02 01 000000", "", "at least 6 bytes");
+        assertRejected("01 01 00000000", "", "version must be 2");
+        assertRejected("02 00 00000000", "", "code 0");
+        assertRejected("02 13 00000000", "", "code 19");
+        assertRejected("02 01 00000003", "{}", "do not fit");
+        assertRejected("02 01 ffffffff", "{}", "do not fit");
+        assertRejected("02 01 00000002", "[]", "not a JSON object");
+        assertRejected("02 04 0000000b", "{\"op\":\"pu\"}", "binary message must not contain the fields");
+        assertRejected("02 04 00000000", "{}", "must not contain an event");
     }
 
     private static void assertRejected(String hex, String fields, String expectedMessage) {

@@ -107,6 +107,10 @@ final class BatchPublishTest extends GatewayTest {
                 "application/x-ndjson");
         assertStatus(409, gap);
         assertThat(new JsonObject(gap.body()).getInteger("last")).isEqualTo(1_500);
+        assertThat(new JsonObject(post(events("a") + "/last-sequence?producer=p", "")
+                                .body())
+                        .getInteger("last"))
+                .isEqualTo(1_500);
         assertStatus(201, post(events("a") + "?producer=p&sequence=1501", "x"));
     }
 

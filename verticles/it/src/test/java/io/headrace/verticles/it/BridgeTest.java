@@ -104,6 +104,9 @@ final class BridgeTest {
             assertThat(call("append", request).encode()).contains("duplicate");
         }
         assertRejected("append", batch("gap").put("producer", "p").put("sequence", 8), 409, "8");
+        assertThat(call("producer", JsonObject.of("stream", stream.toString(), "producer", "p"))
+                        .getInteger("last"))
+                .isEqualTo(6);
 
         assertThat(stored(stream)).containsExactly("e1", "e2", "e3", "e4", "e5", "e6");
     }

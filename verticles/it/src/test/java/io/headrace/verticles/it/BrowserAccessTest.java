@@ -132,7 +132,10 @@ final class BrowserAccessTest {
     private TestWebSocketPeer subscriber(String ticket) throws Exception {
         TestWebSocketPeer peer = socket("");
         assertThat(authenticate(peer, ticket).getLong("expires")).isPositive();
-        peer.send(message("subscribe", "s").put("stream", "s/t").put("permits", 10));
+        peer.send(message("subscribe", "s")
+                .put("positions", "event")
+                .put("stream", "s/t")
+                .put("permits", 10));
         assertThat(peer.nextJson().getString("op")).isEqualTo("subscribed");
         return peer;
     }

@@ -19,7 +19,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,8 +26,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class ExternalClientsIT {
     private static final int COUNT = 20;
     private static final int KEYS = 4;
-    private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.(\\d+)\\..*", Pattern.DOTALL);
 
     @TempDir
     Path temporary;
@@ -129,7 +125,7 @@ final class ExternalClientsIT {
 
     @Test
     void servesNodeJsClient() throws Exception {
-        List<String> command = nodeCommand();
+        List<String> command = ExternalProgram.nodeCommand(temporary);
         command.add(resource("program.mjs").toString());
         command.add(pages.origin());
         pages.configure(config(), forwarder::dropConnections);
@@ -140,7 +136,7 @@ final class ExternalClientsIT {
 
     @Test
     void runsJavaScriptClientInNodeJs() throws Exception {
-        List<String> command = nodeCommand();
+        List<String> command = ExternalProgram.nodeCommand(temporary);
         command.addAll(
                 List.of(resource("roundtrip.mjs").toString(), server.http().toString(), scope));
         try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
@@ -183,28 +179,6 @@ final class ExternalClientsIT {
             }
         }
         return missingProgram("Python with the websockets package is not installed");
-    }
-
-    private List<String> nodeCommand() throws Exception {
-        Optional<Path> node = ExternalProgram.find("node", "nodejs");
-        requireProgram(node.isPresent(), "node is not on the PATH");
-        List<String> command = new ArrayList<>(List.of(node.get().toString()));
-        int version = version(node.get());
-        requireProgram(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
-        if (version < 2200) {
-            command.add("--experimental-websocket");
-        }
-        return command;
-    }
-
-    /** Returns the major and minor version as one number, such as 2010 for 20.10. */
-    private int version(Path node) throws Exception {
-        try (ExternalProgram program = ExternalProgram.start(temporary, List.of(node.toString(), "--version"))) {
-            Matcher matcher = VERSION.matcher(program.awaitOutput());
-            return matcher.matches()
-                    ? Integer.parseInt(matcher.group(1)) * 100 + Integer.parseInt(matcher.group(2))
-                    : 0;
-        }
     }
 
     private static Path resource(String name) throws Exception {

@@ -2,6 +2,7 @@
 package io.headrace.verticles.it;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 
 import io.headrace.testkit.process.ProcessTree;
 import java.io.File;
@@ -10,14 +11,19 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Runs an external program with its output redirected to a file. Closing it kills the whole process tree. */
 final class ExternalProgram implements AutoCloseable {
+    private static final Pattern VERSION = Pattern.compile("v(\\d+)\\.(\\d+)\\..*", Pattern.DOTALL);
+
     private final Process process;
     private final Path output;
 
@@ -42,14 +48,47 @@ final class ExternalProgram implements AutoCloseable {
         return find("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
     }
 
+    /** Returns a modifiable command that starts Node.js with WebSocket support. */
+    static List<String> nodeCommand(Path logs) throws Exception {
+        Optional<Path> node = find("node", "nodejs");
+        requireProgram(node.isPresent(), "node is not on the PATH");
+        List<String> command = new ArrayList<>(List.of(node.get().toString()));
+        int version = version(logs, node.get());
+        requireProgram(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
+        if (version < 2200) {
+            command.add("--experimental-websocket");
+        }
+        return command;
+    }
+
+    /** Returns the major and minor version as one number, such as 2010 for 20.10. */
+    private static int version(Path logs, Path node) throws Exception {
+        try (ExternalProgram program = start(logs, List.of(node.toString(), "--version"))) {
+            Matcher matcher = VERSION.matcher(program.awaitOutput());
+            return matcher.matches()
+                    ? Integer.parseInt(matcher.group(1)) * 100 + Integer.parseInt(matcher.group(2))
+                    : 0;
+        }
+    }
+
     static ExternalProgram start(Path logs, List<String> command) throws IOException {
+        return start(logs, new ProcessBuilder(command));
+    }
+
+    static ExternalProgram start(Path logs, ProcessBuilder command) throws IOException {
         Path output = Files.createTempFile(logs, "program", ".out");
         return new ExternalProgram(
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
+                command.redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start(),
                 output);
+    }
+
+    /** Sends SIGTERM, and returns the exit code. */
+    int terminate() throws InterruptedException {
+        process.destroy();
+        awaitOutput();
+        return process.exitValue();
     }
 
     /** Returns a future that completes when the process exits. */

@@ -136,6 +136,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             }
             for (TestWebSocketPeer peer : peers) {
                 peer.send(message("subscribe", "s")
+                        .put("positions", "event")
                         .put("stream", scope + "/a")
                         .put("from", "earliest")
                         .put("permits", 1));

@@ -61,7 +61,8 @@ final class GatewayRecordsTest extends GatewayTest {
     /** Removes the fields that are not part of the record. */
     private static JsonObject record(JsonObject event) {
         JsonObject record = event.copy();
-        List.of("op", "id", "stream", "position", "pointer").forEach(record::remove);
+        List.of("op", "id", "stream", "position", "pointer", "segment", "offset", "size")
+                .forEach(record::remove);
         return record;
     }
 
@@ -145,6 +146,7 @@ final class GatewayRecordsTest extends GatewayTest {
                         .isEqualTo(page("r").get(i).getString("pointer"));
             }
             peer.send(message("subscribe", "s")
+                            .put("positions", "event")
                             .put("stream", scope + "/r")
                             .put("from", "earliest")
                             .put("permits", 5))
@@ -175,6 +177,7 @@ final class GatewayRecordsTest extends GatewayTest {
             }
             peer.send(message("commit", "c").put("transaction", id)).next();
             peer.send(message("subscribe", "s")
+                            .put("positions", "event")
                             .put("stream", scope + "/r")
                             .put("from", "earliest")
                             .put("permits", 5))
@@ -187,11 +190,11 @@ final class GatewayRecordsTest extends GatewayTest {
 
     @Test
     void tellsTombstoneFromEmptyValueInBinaryProtocol() throws Exception {
-        try (TestWebSocketPeer peer = new TestWebSocketPeer(true, "headrace.binary.v1")) {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer(true, "headrace.binary.v2")) {
             JsonObject target = new JsonObject().put("stream", scope + "/r");
             peer.send(1, target, new byte[0]).nextBytes();
             peer.send(1, target.copy().put("tombstone", true), new byte[0]).nextBytes();
-            peer.send(2, target.copy().put("from", "earliest").put("permits", 2), new byte[0])
+            peer.send(2, target.copy().put("from", "earliest").put("permits", 2).put("positions", "event"), new byte[0])
                     .nextBytes();
             for (boolean isTombstone : new boolean[] {false, true}) {
                 Buffer event = peer.nextBytes();

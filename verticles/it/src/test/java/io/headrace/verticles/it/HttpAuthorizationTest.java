@@ -208,7 +208,6 @@ final class HttpAuthorizationTest {
                 SocketOp.UNSUBSCRIBE,
                 SocketOp.COMMIT,
                 SocketOp.ABORT,
-                SocketOp.ACKNOWLEDGE,
                 SocketOp.ACK,
                 SocketOp.NACK,
                 SocketOp.RELEASE,

@@ -7,7 +7,6 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
-import io.headrace.formats.ReadPositionFormat;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonObject;
 import java.io.InputStream;
@@ -209,10 +208,14 @@ final class HttpEventsTest extends GatewayTest {
         assertStatus(201, post(events("a"), "first"));
         String id;
         try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
-            id = ReadPositionFormat.format(client.reader(new StreamName(scope, "a"), Serializers.bytes())
-                    .events()
-                    .blockingFirst()
-                    .position());
+            id = "position:"
+                    + Base64.getUrlEncoder()
+                            .withoutPadding()
+                            .encodeToString(client.reader(new StreamName(scope, "a"), Serializers.bytes())
+                                    .events()
+                                    .blockingFirst()
+                                    .position()
+                                    .toBytes());
         }
         assertThat(id).hasSizeGreaterThan(8 << 10);
         assertStatus(201, post(events("a"), "second"));
@@ -362,10 +365,10 @@ final class HttpEventsTest extends GatewayTest {
                 post(events("a"), BodyPublishers.fromPublisher(BodyPublishers.ofString("x")));
         assertStatus(411, unknownLength);
         createStream("b", 1);
-        String otherStreamCut =
+        String foreignPosition =
                 get(events("b") + "?from=latest").getString("next").replace("+", "%2B");
-        assertThat(otherStreamCut).startsWith("cut:");
-        for (String from : List.of("bogus", "position:AAAA", "position:!", "cut:x", "time:noon", otherStreamCut)) {
+        assertThat(foreignPosition).startsWith("position:");
+        for (String from : List.of("bogus", "position:AAAA", "position:!", "cut:x", "time:noon", foreignPosition)) {
             HttpResponse<String> response =
                     HTTP.send(request(events("a") + "?from=" + from).build(), BodyHandlers.ofString());
             assertStatus(400, response);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
@@ -43,6 +44,13 @@ final class KilledGatewayIT {
             client.writer(STREAM, Serializers.utf8())
                     .writeAll(Flowable.just("milk", "tea").map(StreamRecord::of))
                     .blockingAwait();
+            // The group comes last, on the supervisor's second page.
+            Flowable.range(0, 102)
+                    .flatMapSingle(
+                            i -> client.readerGroups("shop").create("a" + i, ReaderGroupConfiguration.of(STREAM)),
+                            false,
+                            8)
+                    .blockingSubscribe();
             ReaderGroup group = client.readerGroups("shop").group("g");
             try (TestWebSocketPeer first = join(server, "first")) {
                 first.send(message("ack", "g").put("delivery", first.nextJson().getString("delivery")));

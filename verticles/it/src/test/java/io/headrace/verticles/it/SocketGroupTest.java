@@ -96,7 +96,7 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     private static JsonObject acknowledge(JsonObject event) {
-        return message("acknowledge", "g").put("position", event.getString("position"));
+        return message("ack", "g").put("delivery", event.getString("delivery")).put("cumulative", true);
     }
 
     private static int number(JsonObject event) {
@@ -127,14 +127,14 @@ final class SocketGroupTest extends GatewayTest {
                 }
             }
             first.send(acknowledge(last));
-            // An already acknowledged position is rejected.
+            // An already acknowledged delivery is rejected.
             first.send(acknowledge(last));
             JsonObject rejected = first.nextJson();
             while (!rejected.getString("op").equals("error")) {
                 rejected = first.nextJson();
             }
             assertThat(rejected.getInteger("status")).isEqualTo(400);
-            assertThat(rejected.getString("field")).isEqualTo("position");
+            assertThat(rejected.getString("field")).isEqualTo("delivery");
         }
         // Rejoin under the same name before the segments are reassigned.
         try (TestWebSocketPeer second = new TestWebSocketPeer()) {
@@ -244,7 +244,7 @@ final class SocketGroupTest extends GatewayTest {
                 peer.send(join("r", 1).put(invalid.getKey(), invalid.getValue()));
                 assertThat(peer.nextJson().getString("field")).isEqualTo(invalid.getKey());
             }
-            peer.send(acknowledge(new JsonObject().put("position", "position:AAAA")));
+            peer.send(acknowledge(new JsonObject().put("delivery", "unknown")));
             assertThat(peer.nextJson().getString("field")).isEqualTo("id");
         }
     }
@@ -506,5 +506,17 @@ final class SocketGroupTest extends GatewayTest {
                                 new KeyRange(0.5, 0.7),
                                 new KeyRange(0.7, 1)))
                 .blockingAwait();
+    }
+
+    @Test
+    void leavesIfUnsubscribeDirectlyFollowsJoin() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join("r", 0)).send(message("unsubscribe", "g")));
+
+            assertThat(peer.nextJson()).isEqualTo(message("ended", "g"));
+            eventually(() -> group.readers().blockingGet().isEmpty());
+        }
     }
 }

@@ -18,6 +18,7 @@ import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import io.vertx.core.http.WebSocketConnectOptions;
 import io.vertx.core.json.JsonObject;
+import java.net.URI;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ final class SocketTest extends GatewayTest {
 
     private JsonObject subscribe(String id, String from, int permits) {
         return message("subscribe", id)
+                .put("positions", "event")
                 .put("stream", scope + "/a")
                 .put("from", from)
                 .put("permits", permits);
@@ -96,7 +98,7 @@ final class SocketTest extends GatewayTest {
             while (all.size() < count) {
                 String id = "from-" + all.size();
                 peer.send(subscribe(id, from, 125));
-                assertThat(peer.nextJson()).isEqualTo(message("subscribed", id));
+                assertThat(peer.nextJson()).containsAll(message("subscribed", id));
                 for (int i = 0; i < 125; i++) {
                     JsonObject event = peer.nextJson();
                     all.add(Integer.parseInt(event.getString("text")));
@@ -118,11 +120,11 @@ final class SocketTest extends GatewayTest {
         createStream("a", 2);
         try (TestWebSocketPeer first = new TestWebSocketPeer();
                 TestWebSocketPeer second = new TestWebSocketPeer()) {
-            String from = first.send(subscribe("s", "latest", 0)).nextJson().getString("from");
+            String from = first.send(subscribe("s", "latest", 0)).nextJson().getString("position");
             first.send(publish("p", "k", "between"));
             first.expectPublished("p");
             second.send(subscribe("s", from, 1));
-            assertThat(second.nextJson()).isEqualTo(message("subscribed", "s").put("from", from));
+            assertThat(second.nextJson()).isEqualTo(message("subscribed", "s").put("position", from));
             assertThat(texts(second, 1)).containsExactly("between");
         }
     }
@@ -139,7 +141,7 @@ final class SocketTest extends GatewayTest {
             assertThat(texts(peer, 1)).containsExactly("last");
             assertThat(peer.nextJson()).isEqualTo(message("ended", "s"));
             peer.send(subscribe("s", "latest", 10));
-            assertThat(peer.nextJson().getString("from")).startsWith("cut:");
+            assertThat(peer.nextJson().getString("position")).startsWith("position:");
             assertThat(peer.nextJson()).isEqualTo(message("ended", "s"));
             peer.send(publish("p", "k", "later"));
             assertThat(peer.nextJson().getInteger("status")).isEqualTo(409);
@@ -349,6 +351,45 @@ final class SocketTest extends GatewayTest {
                     .blockingAwait();
             long acknowledgementsAndBuffers = 20L << 20;
             assertThat(bytesRead() - before).isLessThan(acknowledgementsAndBuffers);
+        }
+    }
+
+    @Test
+    void startsSubscriptionBetweenPipelinedPublishes() throws Exception {
+        createStream("a", 1);
+        for (int round = 0; round < 20; round++) {
+            try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+                peer.send(publish("p", "k", "before"))
+                        .send(subscribe("s", "latest", 1))
+                        .send(publish("p", "k", "after"));
+
+                peer.expectPublished("p");
+                assertThat(peer.nextJson().getString("op")).isEqualTo("subscribed");
+                assertThat(List.of(peer.nextJson(), peer.nextJson()))
+                        .extracting(message -> message.getString("text"))
+                        .contains("after");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"headrace.json.v1", "headrace.binary.v1"})
+    void closesSocketOfPreviousProtocol(String protocol) throws Exception {
+        try (TestWebSocketPeer peer = new TestWebSocketPeer(true, protocol)) {
+            assertThat(peer.next()).isEqualTo("closed 1002");
+        }
+    }
+
+    @Test
+    void announcesLargeMessageToPeerWithHeartbeats() throws Exception {
+        createStream("a", 1);
+        assertStatus(201, post(events("a"), "x".repeat(900_000)));
+        try (TestWebSocketPeer peer = new TestWebSocketPeer(
+                true, TestWebSocketPeer.JSON, URI.create(TestWebSocketPeer.uri() + "?heartbeat=60"))) {
+            peer.send(subscribe("s", "earliest", 1)).next();
+
+            assertThat(peer.nextJson().getInteger("nextSize"))
+                    .isEqualTo(peer.next().length());
         }
     }
 }

@@ -97,6 +97,7 @@ final class SubscriptionTest extends GatewayTest {
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             for (int i = 0; i < 50; i++) {
                 peer.send(message("subscribe", "s" + i)
+                                .put("positions", "event")
                                 .put("stream", scope + "/a")
                                 .put("permits", 1))
                         .next();

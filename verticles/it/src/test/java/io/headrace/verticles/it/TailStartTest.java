@@ -56,6 +56,17 @@ final class TailStartTest extends GatewayTest {
         publish("a", 301, 1);
 
         assertThat(read("from=last:4")).containsExactly(298, 299, 300, 301);
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            peer.send(message("subscribe", "s")
+                            .put("positions", "event")
+                            .put("stream", scope + "/a")
+                            .put("from", "last:4")
+                            .put("permits", 4))
+                    .next();
+            for (int i = 298; i <= 301; i++) {
+                assertThat(number(peer.nextJson())).isEqualTo(i);
+            }
+        }
         assertThat(read("from=last:1000")).hasSize(302).isSorted();
         JsonObject page = get(events("a") + "?from=last:3&received=true");
         assertThat(page.getBoolean("caughtUp")).isTrue();
@@ -76,10 +87,11 @@ final class TailStartTest extends GatewayTest {
         }
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             peer.send(message("subscribe", "s")
+                    .put("positions", "event")
                     .put("stream", scope + "/a")
                     .put("from", "last:12")
                     .put("permits", 99));
-            assertThat(peer.nextJson().getString("from")).startsWith("cut:");
+            assertThat(peer.nextJson().getString("position")).startsWith("position:");
             publish("a", 30, 1);
             for (int i = 18; i <= 30; i++) {
                 assertThat(number(peer.nextJson())).isEqualTo(i);

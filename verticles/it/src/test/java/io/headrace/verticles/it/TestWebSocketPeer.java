@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A JDK WebSocket client that queues received messages. */
 final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
-    static final String JSON = "headrace.json.v1";
-    static final String BINARY = "headrace.binary.v1";
+    static final String JSON = "headrace.json.v2";
+    static final String BINARY = "headrace.binary.v2";
 
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<Buffer> receivedBytes = new LinkedBlockingQueue<>();
@@ -67,7 +67,10 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean isLast) {
         part.append(text);
         if (isLast) {
-            received.add(part.toString());
+            // A recall needs no reaction, and can arrive at any time.
+            if (part.indexOf("{\"op\":\"recall\"") != 0) {
+                received.add(part.toString());
+            }
             part.setLength(0);
         }
         return CompletableFuture.completedStage(null);
@@ -139,7 +142,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
     static Buffer encodeBinary(int op, JsonObject fields, byte[] event) {
         byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
         return Buffer.buffer()
-                .appendByte((byte) 1)
+                .appendByte((byte) 2)
                 .appendByte((byte) op)
                 .appendInt(header.length)
                 .appendBytes(header)

@@ -22,7 +22,7 @@ class Peer {
 
   constructor(socket) {
     this.socket = socket
-    this.isBinary = socket.protocol === 'headrace.binary.v1'
+    this.isBinary = socket.protocol === 'headrace.binary.v2'
     this.received = []
     this.waiting = []
     socket.onmessage = message => this.take(this.isBinary ? decode(message.data) : JSON.parse(message.data))
@@ -74,7 +74,7 @@ class Peer {
 function encode({ op, bytes = new Uint8Array(), ...fields }) {
   const header = new TextEncoder().encode(JSON.stringify(fields))
   const message = new Uint8Array(6 + header.length + bytes.length)
-  message[0] = 1
+  message[0] = 2
   message[1] = OPS[op]
   new DataView(message.buffer).setUint32(2, header.length)
   message.set(header, 6)
@@ -96,12 +96,12 @@ const hex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0'
 /** Publishes with routing keys, reads with permits, then resumes after the tenth event. */
 async function plain({ socket, scope }) {
   const stream = scope + '/plain'
-  const peer = await Peer.open(socket, 'headrace.json.v1')
+  const peer = await Peer.open(socket, 'headrace.json.v2')
   numbers(COUNT).forEach(i =>
     peer.send({ op: 'publish', id: 'p' + i, stream, key: 'key-' + (i % KEYS), text: String(i) })
   )
   const published = (await peer.expectAll('published', COUNT)).map(response => response.id)
-  peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 5 })
+  peer.send({ op: 'subscribe', id: 's', stream, positions: 'event', from: 'earliest', permits: 5 })
   await peer.expect('subscribed')
   const events = await peer.expectAll('event', 5)
   // A round trip verifies that no events beyond the permits were sent.
@@ -110,8 +110,8 @@ async function plain({ socket, scope }) {
   peer.send({ op: 'permit', id: 's', permits: COUNT })
   events.push(...(await peer.expectAll('event', COUNT - 5)))
   peer.close()
-  const again = await Peer.open(socket, 'headrace.json.v1')
-  again.send({ op: 'subscribe', id: 's', stream, from: events[9].position, permits: COUNT })
+  const again = await Peer.open(socket, 'headrace.json.v2')
+  again.send({ op: 'subscribe', id: 's', stream, positions: 'event', from: events[9].position, permits: COUNT })
   await again.expect('subscribed')
   const resumed = await again.expectAll('event', COUNT - 10)
   again.close()
@@ -131,11 +131,11 @@ async function numbered({ socket, scope }) {
       producer: 'outside',
       sequence: i + 1
     })
-  const first = await Peer.open(socket, 'headrace.json.v1')
+  const first = await Peer.open(socket, 'headrace.json.v2')
   numbers(COUNT).forEach(i => publish(first, i))
   await first.expectAll('published', 7)
   first.close()
-  const second = await Peer.open(socket, 'headrace.json.v1')
+  const second = await Peer.open(socket, 'headrace.json.v2')
   second.send({ op: 'producer', id: 'o', stream, producer: 'outside' })
   const { last } = await second.expect('producer')
   numbers(2 * COUNT).forEach(i => publish(second, i))
@@ -151,18 +151,18 @@ async function numbered({ socket, scope }) {
 /** Round-trips binary payloads. */
 async function binary({ socket, scope }) {
   const stream = scope + '/binary'
-  const peer = await Peer.open(socket, 'headrace.binary.v1')
+  const peer = await Peer.open(socket, 'headrace.binary.v2')
   const sent = [new Uint8Array(), Uint8Array.from(numbers(256)), new Uint8Array(70000).fill(255)]
   sent.forEach((bytes, i) =>
     peer.send({ op: 'publish', id: 'p' + i, stream, key: 'k', producer: 'bytes', sequence: i + 1, bytes })
   )
   const published = (await peer.expectAll('published', sent.length)).map(response => response.sequence)
-  peer.send({ op: 'subscribe', id: 's', stream, from: 'earliest', permits: 1 })
+  peer.send({ op: 'subscribe', id: 's', stream, positions: 'event', from: 'earliest', permits: 1 })
   await peer.expect('subscribed')
   const events = [await peer.expect('event')]
   peer.send({ op: 'permit', id: 's', permits: 10 })
   events.push(...(await peer.expectAll('event', sent.length - 1)))
-  peer.send({ op: 'subscribe', id: 'again', stream, from: events[1].position, permits: 1 })
+  peer.send({ op: 'subscribe', id: 'again', stream, positions: 'event', from: events[1].position, permits: 1 })
   await peer.expect('subscribed')
   const resumed = await peer.expect('event')
   peer.close()

@@ -9,10 +9,12 @@ import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.StreamCursor;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,8 @@ public final class FeedSubscription {
     private enum State {
         /** Not started, or waiting for the stream's tail. */
         RESOLVING,
+        /** Has or awaits the reader of the first events, which are sorted across segments. */
+        READING_SORTED,
         /** Has or awaits its own reader, which stops at the tail. */
         CATCHING_UP,
         /** Has or awaits its own unbounded reader for one turn, because the tail is outdated while the stream scales. */
@@ -59,6 +63,9 @@ public final class FeedSubscription {
 
     /** The result of the latest lookup. */
     private @Nullable StreamCursor tail;
+
+    /** Null unless the subscription has yet to open this reader. */
+    private @Nullable IntFunction<Flowable<Event<byte[]>>> sortedEvents;
 
     private long permits;
     private long openedMillis;
@@ -96,6 +103,16 @@ public final class FeedSubscription {
      * @return completes when the stream has been looked up, and never fails
      */
     public Future<Void> start(ReadFrom from) {
+        return start(from, null);
+    }
+
+    /**
+     * Like {@link #start(ReadFrom)}, with a given order for the first events. The order is abandoned if the peer stalls.
+     *
+     * @param sorted reads events without gaps from the segments of the start cut, with the given buffer size
+     */
+    public Future<Void> start(ReadFrom from, @Nullable IntFunction<Flowable<Event<byte[]>>> sorted) {
+        sortedEvents = sorted;
         if (from instanceof ReadFrom.Cut cut) {
             position.moveTo(StreamCursor.of(cut.cut()));
         } else if (from instanceof ReadFrom.At at) {
@@ -183,7 +200,9 @@ public final class FeedSubscription {
 
     private void chooseSource(StreamCursor end) {
         state = State.CATCHING_UP;
-        if (position.isKnown() && !end.hasReached(position.cursor())) {
+        if (sortedEvents != null) {
+            state = State.READING_SORTED;
+        } else if (position.isKnown() && !end.hasReached(position.cursor())) {
             state = State.READING_AHEAD;
         } else if (position.isKnown() && position.cursor().hasSameSegments(end)) {
             long distance = distanceTo(end);
@@ -231,13 +250,13 @@ public final class FeedSubscription {
         source = reader;
         openedMillis = environment.nowMillis();
         progressMillis = openedMillis;
-        environment
-                .read(
-                        stream,
-                        position.startReader(),
-                        state == State.CATCHING_UP ? tail().toCut() : null,
-                        sink.bufferBytes())
-                .subscribe(reader);
+        ReadFrom from = position.startReader();
+        Flowable<Event<byte[]>> events = sortedEvents != null
+                ? sortedEvents.apply(sink.bufferBytes())
+                : environment.read(
+                        stream, from, state == State.CATCHING_UP ? tail().toCut() : null, sink.bufferBytes());
+        sortedEvents = null;
+        events.subscribe(reader);
     }
 
     /** Called periodically by the hub while this subscription has its own reader. */
@@ -266,6 +285,8 @@ public final class FeedSubscription {
             failOnPosition("is not at the start of an event (" + failure.getMessage() + ")");
         } else if (failure != null) {
             fail(failure);
+        } else if (state == State.READING_SORTED) {
+            resolve();
         } else if (state == State.CATCHING_UP) {
             onTailReached();
         } else {
@@ -350,6 +371,8 @@ public final class FeedSubscription {
             }
             current.advance();
             progressMillis = event.receivedMillis;
+            // The position of a sorted event covers only its own segment.
+            event.isRefreshPoint &= state != State.READING_SORTED;
             if (isNext(event)) {
                 if (event.isLarge()) {
                     return sendLarge(event);

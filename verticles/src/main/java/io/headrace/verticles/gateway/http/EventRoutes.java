@@ -15,8 +15,8 @@ import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.JsonKeyExtractor;
 import io.headrace.formats.ProblemException;
-import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
+import io.headrace.formats.StreamCursor;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
@@ -63,6 +63,8 @@ public final class EventRoutes {
     public void mount(ApiRouter router) {
         router.post(EVENTS, Operation.WRITE_STREAM).handler(context -> handle(context, this::publish));
         router.get(EVENTS, Operation.READ_STREAM).handler(context -> handle(context, this::read));
+        router.post(EVENTS + "/last-sequence", Operation.WRITE_STREAM)
+                .handler(context -> handle(context, this::lastSequence));
     }
 
     static void handle(RoutingContext context, Consumer<RoutingContext> handler) {
@@ -89,6 +91,17 @@ public final class EventRoutes {
                         body -> NdjsonPublisher.publish(publisher, stream, target, parser, body.getBytes()))
                 : bodyReader.read(context, body -> publishSingle(target, parser, body.getBytes()));
         published.map(result -> result.addTo(new JsonObject())).onComplete(done -> respond(context, done));
+    }
+
+    private void lastSequence(RoutingContext context) {
+        ProducerRegistry.Name name =
+                new ProducerRegistry.Name(stream(context), QueryParameters.get(context, "producer", ""));
+        producers
+                .call(registry -> registry.lastSequenceForRequest(name))
+                .map(last -> JsonObject.of("last", last))
+                .onComplete(
+                        json -> HttpResponses.json(context.request(), 200, json),
+                        cause -> respond(context, Future.failedFuture(cause)));
     }
 
     private BatchTarget target(RoutingContext context, StreamName stream) {
@@ -199,7 +212,9 @@ public final class EventRoutes {
         }
         reader.resolvePage(request)
                 .onSuccess(bounds -> page.start(
-                        bounds.start() instanceof ReadFrom.Cut cut ? ReadPositionFormat.format(cut.cut()) : from,
+                        bounds.start() instanceof ReadFrom.Cut cut
+                                ? StreamCursor.of(cut.cut()).toString()
+                                : from,
                         reader.readPage(request.stream(), bounds),
                         reader.largeEvents()))
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));

@@ -7,7 +7,6 @@ import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.ProblemException;
-import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
 import io.headrace.verticles.gateway.HeartbeatParameter;
@@ -132,7 +131,7 @@ final class ServerSentEventSink implements FeedSink {
     @Override
     public void onSubscribed(@Nullable StreamCursor start) {
         startResponse();
-        send(start != null && reportsStart ? notice("subscribed", ReadPositionFormat.format(start.toCut())) : ":\n\n");
+        send(start != null && reportsStart ? notice("subscribed", start.toString()) : ":\n\n");
     }
 
     /** Some browsers ignore an ID without data. */

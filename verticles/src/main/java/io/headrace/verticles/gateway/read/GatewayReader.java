@@ -10,6 +10,7 @@ import io.headrace.client.EventReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.ReadFrom;
+import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
@@ -75,14 +76,25 @@ public final class GatewayReader implements FeedEnvironment {
 
     /** Starts a subscription. The future completes when its sink has been told the outcome. */
     public Future<Void> start(ReadRequest request, FeedSubscription subscription) {
-        return resolve(request).compose(subscription::start).onFailure(subscription::fail);
+        Future<Void> started = request.last() > 0
+                ? findLast(request)
+                        .compose(found -> subscription.start(
+                                found.start,
+                                found.sorted.size() > 1
+                                        ? bytes -> readRanges(request.stream(), found.sorted, bytes)
+                                        : null))
+                : resolve(request).compose(subscription::start);
+        return started.onFailure(subscription::fail);
     }
 
-    /** Checks that the stream supports the request's filter, and resolves a time or count to a stream cut. */
+    private Flowable<Event<byte[]>> readRanges(StreamName stream, List<SegmentRange> ranges, int bufferBytes) {
+        EventReader<byte[]> reader = reader(stream, ReadFrom.earliest()).with(EventFlow.readerOptions(bufferBytes));
+        return Flowable.fromIterable(ranges).concatMap(reader::events, 1);
+    }
+
+    /** Checks that the stream supports the request's filter, and resolves a time to a stream cut. */
     private Future<ReadFrom> resolve(ReadRequest request) {
-        if (request.last() > 0) {
-            return findLast(request).map(PageBounds::start);
-        }
+
         return checkFilter(request)
                 .compose(checked -> request.from() instanceof ReadFrom.Time
                         ? RxFutureAdapter.toFuture(
@@ -91,15 +103,19 @@ public final class GatewayReader implements FeedEnvironment {
                         : Future.succeededFuture(request.from()));
     }
 
-    /** The part of a stream from which a page is read. */
-    public record PageBounds(ReadFrom start, StreamCut tail) {}
+    /**
+     * The part of a stream from which a page is read.
+     *
+     * @param sorted the ranges after the start whose order of arrival is known
+     */
+    public record PageBounds(ReadFrom start, StreamCut tail, List<SegmentRange> sorted) {}
 
     public Future<PageBounds> resolvePage(ReadRequest request) {
         return request.last() > 0
                 ? findLast(request)
                 : resolve(request).compose(start -> tail(request.stream())
-                        .map(tail ->
-                                new PageBounds(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail)));
+                        .map(tail -> new PageBounds(
+                                start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail, List.of())));
     }
 
     private Future<PageBounds> findLast(ReadRequest request) {
@@ -117,7 +133,7 @@ public final class GatewayReader implements FeedEnvironment {
                     LastEventsSearch search = new LastEventsSearch(
                             client.administration(), reader(request.stream(), ReadFrom.earliest()), request, tail);
                     return RxFutureAdapter.toFuture(context, search.run())
-                            .map(start -> new PageBounds(ReadFrom.cut(start), tail));
+                            .map(start -> new PageBounds(ReadFrom.cut(start), tail, search.rangesAfter(start)));
                 })
                 .andThen(done -> {
                     searches--;

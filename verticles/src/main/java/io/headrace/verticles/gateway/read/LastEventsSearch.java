@@ -90,6 +90,9 @@ final class LastEventsSearch {
             .thenComparingLong(SegmentScan::id)
             .reversed());
 
+    /** The selected events, oldest first. Consecutive ones in a segment share a range. */
+    private final Deque<SegmentRange> selected = new ArrayDeque<>();
+
     private int missing;
     private long scannedBytes;
 
@@ -113,6 +116,13 @@ final class LastEventsSearch {
                 .doOnComplete(() -> scans.forEach(this::enqueue))
                 .andThen(Completable.defer(this::step).repeatUntil(newestFirst::isEmpty))
                 .andThen(Single.defer(this::toCut));
+    }
+
+    /** Returns the ranges that follow the emitted cut in order of receive time, up to the first one in a later epoch. */
+    List<SegmentRange> rangesAfter(StreamCut cut) {
+        return selected.stream()
+                .takeWhile(range -> cut.offsets().containsKey(range.segmentId()))
+                .toList();
     }
 
     private void enqueue(SegmentScan scan) {
@@ -143,7 +153,10 @@ final class LastEventsSearch {
                     .flatMapCompletable(start -> scanPiece(scan, start))
                     .doOnComplete(() -> enqueue(scan));
         } else {
+            boolean extendsRange = !selected.isEmpty() && selected.getFirst().segmentId() == scan.id();
+            long end = extendsRange ? selected.removeFirst().toOffset() : scan.selectedFrom;
             scan.selectedFrom = scan.candidates.remove().offset;
+            selected.addFirst(new SegmentRange(stream, scan.id(), scan.selectedFrom, end));
             missing--;
             enqueue(scan);
         }

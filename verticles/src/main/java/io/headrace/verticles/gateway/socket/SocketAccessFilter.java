@@ -92,7 +92,7 @@ public final class SocketAccessFilter {
             case SUBSCRIBE, STATUS -> List.of(on(Operation.READ_STREAM, message.stream()));
             case AUTHENTICATE -> List.of(Operation.CONNECT.onServer());
             case JOIN -> joinActions(message);
-            case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACKNOWLEDGE, ACK, NACK, RELEASE, EXTEND, PING -> FOLLOW_UP;
+            case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACK, NACK, RELEASE, EXTEND, PING -> FOLLOW_UP;
         };
     }
 

@@ -13,6 +13,8 @@ import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
  */
 record SocketCloseReason(int code, String text) {
     static final SocketCloseReason PING_TIMEOUT = new SocketCloseReason(1001, "ping timeout");
+    static final SocketCloseReason RETIRED_PROTOCOL = new SocketCloseReason(
+            1002, "protocol version 1 is no longer supported; use headrace.json.v2 or headrace.binary.v2");
     static final SocketCloseReason REVOKED =
             new SocketCloseReason(1008, "a permission used by this connection was revoked");
     static final SocketCloseReason INTERNAL_ERROR = new SocketCloseReason(1011, "internal error; reconnect");

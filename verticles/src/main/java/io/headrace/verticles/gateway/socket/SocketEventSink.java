@@ -7,7 +7,6 @@ import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.Event;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
-import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
 import io.headrace.verticles.gateway.feed.FeedEvent;
@@ -26,32 +25,41 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a subscription's events over a WebSocket. Version 1 of the protocol has one message with a position for each
- * event. Version 2 joins the shared encodings of a batch into one message, and sends a position only if the peer cannot
- * derive it.
+ * Sends a subscription's events over a WebSocket. A batch is one message, which in JSON joins the shared encodings of its
+ * events. A position is sent only if the peer cannot derive it, unless the peer has asked for one with each event.
  */
 final class SocketEventSink implements FeedSink {
     private static final byte[] BATCH_END = {']', '}'};
 
+    /** The approximate size of the fields that describe an event in a binary batch. */
+    private static final int BINARY_METADATA_BYTES = 64;
+
     private final String id;
     private final SocketPeer peer;
     private final GatewayReader reader;
-    private final boolean reportsStart;
+
     private final boolean wantsCaughtUp;
     private final boolean isBatched;
     private final Runnable endHandler;
     private final byte[] batchStart;
     private final List<byte[]> batch = new ArrayList<>();
+    private final List<Event<byte[]>> binaryBatch = new ArrayList<>();
     private Future<Void> lastWrite = Future.succeededFuture();
 
     /** @param endHandler called when the subscription ends or fails */
-    SocketEventSink(String id, ReadRequest request, SocketPeer peer, GatewayReader reader, Runnable endHandler) {
+    SocketEventSink(
+            String id,
+            ReadRequest request,
+            boolean isBatched,
+            SocketPeer peer,
+            GatewayReader reader,
+            Runnable endHandler) {
         this.id = id;
         this.peer = peer;
         this.reader = reader;
-        this.reportsStart = request.reportsStart();
+
         this.wantsCaughtUp = request.wantsCaughtUp();
-        this.isBatched = peer.format() == SocketFormat.JSON_V2;
+        this.isBatched = isBatched;
         this.endHandler = endHandler;
         this.batchStart =
                 ("{\"op\":\"events\",\"id\":" + Json.encode(id) + ",\"events\":").getBytes(StandardCharsets.UTF_8);
@@ -59,13 +67,7 @@ final class SocketEventSink implements FeedSink {
 
     @Override
     public void onSubscribed(@Nullable StreamCursor start) {
-        JsonObject response = SocketMessage.response("subscribed", id);
-        if (start != null && isBatched) {
-            response.put(EventJson.POSITION, start.toString());
-        } else if (start != null && reportsStart) {
-            response.put(ReadRequest.FROM, ReadPositionFormat.format(start.toCut()));
-        }
-        peer.respond(response);
+        peer.respond(start == null ? SocketMessage.response("subscribed", id) : positioned("subscribed", start));
     }
 
     @Override
@@ -80,6 +82,10 @@ final class SocketEventSink implements FeedSink {
 
     @Override
     public int add(FeedEvent event, StreamCursor after) {
+        if (isBatched && peer.format() == SocketFormat.BINARY) {
+            binaryBatch.add(event.event());
+            return BINARY_METADATA_BYTES + event.event().pointer().length();
+        }
         if (isBatched) {
             byte[] encoded = event.encoded(EventEncoding.JSON);
             batch.add(encoded);
@@ -109,6 +115,11 @@ final class SocketEventSink implements FeedSink {
     }
 
     private void sendBatch() {
+        if (!binaryBatch.isEmpty()) {
+            SocketFrame frame = SocketFormat.encodeBinaryBatch(id, binaryBatch);
+            binaryBatch.clear();
+            lastWrite = peer.send(frame);
+        }
         if (batch.isEmpty()) {
             return;
         }

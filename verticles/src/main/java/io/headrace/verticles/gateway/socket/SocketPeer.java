@@ -3,10 +3,30 @@ package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.member.MemberPeer;
+import io.headrace.bridge.protocol.SocketFormat;
+import io.headrace.bridge.protocol.SocketFrame;
+import io.headrace.client.Event;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 
 /** The view of a WebSocket connection used by its request handlers. */
 public interface SocketPeer extends MemberPeer {
+    SocketFormat format();
+
+    /** Sends a frame. The future completes when the frame no longer occupies memory. */
+    Future<Void> send(SocketFrame frame);
+
+    @Override
+    default void respond(JsonObject message) {
+        var unused = send(format().encode(message));
+    }
+
+    @Override
+    default Outgoing encode(JsonObject message, Event<byte[]> event) {
+        SocketFrame frame = format().encodeEvent(message, event);
+        return new Outgoing(frame.length(), () -> send(frame));
+    }
+
     /** Adjusts the number of published bytes in flight. A negative value releases bytes. */
     void addInFlight(long bytes);
 

@@ -10,11 +10,14 @@ import io.headrace.bridge.publish.ProducerRegistry.Name;
 import io.headrace.bridge.publish.PublishResult;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ProblemException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.HashSet;
 import java.util.List;
@@ -57,61 +60,75 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         return transactions;
     }
 
-    /** @param bytes the message size */
-    void publish(String id, SocketMessage message, int bytes) {
-        if (message.isBatch()) {
-            publishBatch(id, message, bytes);
-        } else {
-            publishSingle(id, message, bytes);
-        }
+    /**
+     * The future completes once the peer has a response.
+     *
+     * @param bytes the message size
+     */
+    Future<?> publish(String id, SocketMessage message, int bytes) {
+        return message.isBatch() ? publishBatch(id, message, bytes) : publishSingle(id, message, bytes);
     }
 
-    private void publishBatch(String id, SocketMessage message, int messageBytes) {
+    private Future<?> publishBatch(String id, SocketMessage message, int messageBytes) {
         List<StreamRecord<byte[]>> events = message.records();
+        boolean wantsLocations = message.wantsLocations();
         // The overhead of the first event is added for every message.
         int bytes = messageBytes + (events.size() - 1) * GatewayPublisher.EVENT_OVERHEAD;
         JsonObject response = SocketMessage.response("published", id);
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
-            store(id, bytes, () -> Future.join(events.stream()
+            return store(id, bytes, () -> Future.join(events.stream()
                             .map(event -> transactions.publish(transaction, event))
                             .toList())
                     .map(response.put("events", events.size())));
         } else if (message.hasProducer()) {
             long first = message.sequence();
             Name name = claim(new Name(message.stream(), message.producer()));
-            store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
-                    .map(results -> PublishResult.numbered(first, results).addTo(response)));
+            return store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
+                    .map(results -> PublishResult.numbered(first, results)
+                            .addTo(wantsLocations ? withLocations(response, results) : response)));
         } else {
             StreamName stream = message.stream();
-            store(id, bytes, () -> publisher.publishBatch(stream, events).map(results -> PublishResult.of(results)
-                    .addTo(response)));
+            return store(
+                    id, bytes, () -> publisher.publishBatch(stream, events).map(results -> PublishResult.of(results)
+                            .addTo(wantsLocations ? withLocations(response, results) : response)));
         }
     }
 
-    private void publishSingle(String id, SocketMessage message, int bytes) {
+    private static JsonObject withLocations(JsonObject response, List<WriteResult> results) {
+        JsonArray locations = new JsonArray();
+        results.forEach(result -> locations.add(result.pointer()
+                .map(pointer -> EventJson.putLocation(new JsonObject(), pointer))
+                .orElse(null)));
+        return response.put("locations", locations);
+    }
+
+    private Future<?> publishSingle(String id, SocketMessage message, int bytes) {
+        if (message.wantsLocations()) {
+            throw ProblemException.badField("locations", "requires a batch in events");
+        }
         StreamRecord<byte[]> event = message.record();
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
-            store(id, bytes, () -> transactions
+            return store(id, bytes, () -> transactions
                     .publish(transaction, event)
                     .map(SocketMessage.response("published", id)));
         } else if (message.hasProducer()) {
             Name name = claim(new Name(message.stream(), message.producer()));
-            publishNumbered(id, bytes, name, message.sequence(), event);
+            return publishNumbered(id, bytes, name, message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            store(id, bytes, () -> publisher
+            return store(id, bytes, () -> publisher
                     .publish(stream, event)
                     .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
         }
     }
 
-    private void publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
+    private Future<?> publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
-        store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
+        return store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
                 .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
     }
 
@@ -122,10 +139,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
-    void endTransaction(String id, SocketMessage message, int bytes) {
+    Future<?> endTransaction(String id, SocketMessage message, int bytes) {
         UUID transaction = message.transaction();
         transactions.checkOpen(transaction);
-        store(
+        return store(
                 id,
                 bytes,
                 () -> message.op() == SocketOp.COMMIT
@@ -134,8 +151,9 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
-    private void store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
+    private Future<?> store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
         int bytes = messageBytes + GatewayPublisher.EVENT_OVERHEAD;
+        Promise<Void> responded = Promise.promise();
         peer.addInFlight(bytes);
         peer.setAwaitingCapacity(true);
         budget.reserve(bytes, () -> {
@@ -147,9 +165,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                     peer.sendError(id, done.cause());
                 }
                 peer.addInFlight(-bytes);
+                responded.complete();
             });
             peer.setAwaitingCapacity(false);
         });
+        return responded.future();
     }
 
     private static Future<JsonObject> invokeSafely(Supplier<Future<JsonObject>> operation) {
@@ -164,7 +184,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     void queryProducer(String id, SocketMessage message) {
         Name name = claim(new Name(message.stream(), message.producer()));
         peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
-                        .map(last -> SocketMessage.response("producer", id).put("last", last)))
+                        .compose(last -> publisher.format(name.stream()).map(format -> SocketMessage.response(
+                                        "producer", id)
+                                .put("last", last)
+                                .put("format", format.name()))))
                 .onSuccess(peer::respond)
                 .onFailure(cause -> peer.sendError(id, cause));
     }

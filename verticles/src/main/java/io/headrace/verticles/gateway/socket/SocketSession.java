@@ -88,7 +88,8 @@ public final class SocketSession implements SocketPeer {
     private enum WaitReason {
         PUBLISH_CAPACITY,
         QUOTA,
-        AUTHENTICATION
+        AUTHENTICATION,
+        EARLIER_REQUEST
     }
 
     /** A message that has not been handled yet. */
@@ -102,6 +103,7 @@ public final class SocketSession implements SocketPeer {
     private final SocketAccessFilter access;
     private final SocketSubscriptionHandler subscriptionHandler;
     private final SocketPublishHandler publishHandler;
+    private final RequestSequencer sequencer = new RequestSequencer();
 
     /** Budget for partially received large messages. */
     private final ByteBudget receiveBudget;
@@ -204,6 +206,9 @@ public final class SocketSession implements SocketPeer {
                 cause -> discardInputAndClose(SocketCloseReason.invalidFrame(cause, options.maxMessageBytes())));
         socket.exceptionHandler(this::onException);
         socket.closeHandler(nothing -> onClosed());
+        if (SocketFormat.isRetired(socket.subProtocol())) {
+            terminate(SocketCloseReason.RETIRED_PROTOCOL);
+        }
     }
 
     private void onClosed() {
@@ -403,7 +408,13 @@ public final class SocketSession implements SocketPeer {
         try {
             SocketMessage message = pending.parser.get();
             id = message.id();
-            handle(id, message, pending.bytes);
+            Future<?> turn = sequencer.turnOf(message.op(), id);
+            if (turn.isComplete()) {
+                handle(id, message, pending.bytes);
+            } else {
+                pendingMessages.addFirst(pending);
+                waitFor(WaitReason.EARLIER_REQUEST, turn);
+            }
         } catch (ProblemException | IllegalArgumentException e) {
             sendError(id, e);
         } catch (RuntimeException e) {
@@ -420,17 +431,17 @@ public final class SocketSession implements SocketPeer {
         }
         access.check(message);
         switch (message.op()) {
-            case PUBLISH -> publishHandler.publish(id, message, bytes);
-            case SUBSCRIBE -> subscriptionHandler.subscribe(id, message);
+            case PUBLISH -> sequencer.onWrite(publishHandler.publish(id, message, bytes));
+            case SUBSCRIBE -> sequencer.onSubscribe(subscriptionHandler.subscribe(id, message));
             case PERMIT -> subscriptionHandler.permit(id, message);
             case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
             case PRODUCER -> publishHandler.queryProducer(id, message);
             case BEGIN -> publishHandler.transactions().begin(id, message);
-            case COMMIT, ABORT -> publishHandler.endTransaction(id, message, bytes);
+            case COMMIT, ABORT -> sequencer.onWrite(publishHandler.endTransaction(id, message, bytes));
             case RESUME -> publishHandler.transactions().resume(id, message);
             case STATUS -> publishHandler.transactions().status(id, message);
-            case JOIN -> subscriptionHandler.join(id, message);
-            case ACKNOWLEDGE -> subscriptionHandler.acknowledge(id, message);
+            case JOIN -> sequencer.onJoin(id, subscriptionHandler.join(id, message));
+
             case ACK -> subscriptionHandler.ack(id, message);
             case NACK -> subscriptionHandler.nack(id, message);
             case RELEASE -> subscriptionHandler.release(id, message);
@@ -482,6 +493,10 @@ public final class SocketSession implements SocketPeer {
 
     @Override
     public Future<Void> send(SocketFrame frame) {
+        if (heartbeatTimer != NO_TIMER && frame.length() > LARGE_MESSAGE_THRESHOLD) {
+            // A script sees nothing of a message until it is complete, which looks like silence on a slow link.
+            respond(SocketMessage.response("heartbeat", "").put("nextSize", frame.length()));
+        }
         return isClosed()
                 ? Future.succeededFuture()
                 : UnsentBytesLimiter.trackWrite(channel, frame.length(), writeFrame(frame))

@@ -59,15 +59,18 @@ public final class SocketSubscriptionHandler {
         this.maxSubscriptions = maxSubscriptions;
     }
 
-    void subscribe(String id, SocketMessage message) {
+    /** The future completes once the peer has a response. */
+    Future<?> subscribe(String id, SocketMessage message) {
         checkCanSubscribe(id);
         ReadRequest request = message.readRequest();
         FeedSubscription subscription = streams.create(
-                request, new SocketEventSink(id, request, peer, streams, () -> subscriptions.remove(id)));
+                request,
+                new SocketEventSink(
+                        id, request, !message.wantsEventPositions(), peer, streams, () -> subscriptions.remove(id)));
         subscription.permit(message.permits());
         subscriptions.put(id, subscription);
         // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
-        var unused = peer.trackCall(streams.start(request, subscription));
+        return peer.trackCall(streams.start(request, subscription));
     }
 
     private void checkCanSubscribe(String id) {
@@ -86,8 +89,8 @@ public final class SocketSubscriptionHandler {
         return subscriptions.size() + members.size() + joining.size();
     }
 
-    /** Joins a reader group. */
-    void join(String id, SocketMessage message) {
+    /** Joins a reader group. The future completes once the peer has a response. */
+    Future<?> join(String id, SocketMessage message) {
         checkCanSubscribe(id);
         long permits = message.permits();
         ConsumerOptions options = message.consumerOptions();
@@ -106,7 +109,7 @@ public final class SocketSubscriptionHandler {
                     return null;
                 });
         joining.add(id);
-        preparing.onComplete(prepared -> {
+        return preparing.andThen(prepared -> {
             joining.remove(id);
             if (isClosed) {
                 return;
@@ -140,12 +143,12 @@ public final class SocketSubscriptionHandler {
         }
     }
 
-    void acknowledge(String id, SocketMessage message) {
-        member(id).acknowledgeUpTo(message.position());
-    }
-
     void ack(String id, SocketMessage message) {
-        member(id).ack(message.delivery());
+        if (message.isCumulative()) {
+            member(id).ackUpTo(message.delivery());
+        } else {
+            member(id).ack(message.delivery());
+        }
     }
 
     void nack(String id, SocketMessage message) {

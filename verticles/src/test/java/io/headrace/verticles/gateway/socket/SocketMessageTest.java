@@ -39,7 +39,7 @@ public final class SocketMessageTest {
             "{\"op\": \"ack\", \"id\": \"g\", \"delivery\": \"a-1\"}",
             "{\"op\": \"nack\", \"id\": \"g\", \"delivery\": \"a-1\", \"error\": \"e\"}",
             "{\"op\": \"ping\", \"id\": \"h\"}",
-            "{\"op\": \"acknowledge\", \"id\": \"g\", \"position\": \"position:AAAC\"}");
+            "{\"op\": \"ack\", \"delivery\": \"a-1\", \"cumulative\": true}");
 
     private static final String MUTATION_CHARACTERS = "{}[]\":,\\0123456789eE+-.abnrtu\u00e4\ud83d\u0000 ";
 
@@ -89,7 +89,7 @@ public final class SocketMessageTest {
         List.of("op", "text", "base64").forEach(fields::remove);
         byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
         return Buffer.buffer()
-                .appendByte((byte) 1)
+                .appendByte((byte) 2)
                 .appendByte((byte) op.code())
                 .appendInt(header.length)
                 .appendBytes(header)
@@ -155,7 +155,7 @@ public final class SocketMessageTest {
                 message.consumerOptions();
                 message.permits();
             }
-            case ACKNOWLEDGE -> message.position();
+
             case ACK, RELEASE, EXTEND -> message.delivery();
             case NACK -> {
                 message.delivery();

@@ -1,0 +1,36 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+/**
+ * Tracks for how long a membership is certain to be valid. Deliveries can wait in a socket while the process is suspended
+ * or the link is down, and another member may meanwhile have taken over. The server reports a removal before it answers a later
+ * ping, so each answer extends the lease.
+ */
+export class Lease {
+  readonly #millis: number
+  #confirmedAt = Date.now()
+  #pingedAt?: number
+
+  /** Must be called when the join request is sent. */
+  constructor(
+    sessionTimeoutSeconds = 10,
+    private readonly ping: () => void
+  ) {
+    this.#millis = (sessionTimeoutSeconds * 1000) / 2
+  }
+
+  /** Returns whether a call may start, and requests an extension if one is due. */
+  check(): boolean {
+    // Unlike `performance.now`, the wall clock also advances while the machine sleeps.
+    const age = Math.abs(Date.now() - this.#confirmedAt)
+    if (age >= this.#millis / 2 && this.#pingedAt === undefined) {
+      this.#pingedAt = Date.now()
+      this.ping()
+    }
+    return age < this.#millis
+  }
+
+  onPong(): void {
+    this.#confirmedAt = this.#pingedAt ?? this.#confirmedAt
+    this.#pingedAt = undefined
+  }
+}
