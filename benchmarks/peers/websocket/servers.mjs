@@ -35,14 +35,14 @@ function launch(command, args, addressPattern) {
   })
 }
 
-async function open(url, protocol) {
+export async function open(url, protocol) {
   const socket = new WebSocket(url, protocol, { perMessageDeflate: false, skipUTF8Validation: true })
   await once(socket, 'open')
   return socket
 }
 
 /** Sends a message, and waits for one that contains the expected text. */
-function request(socket, message, expected) {
+export function request(socket, message, expected) {
   return new Promise((resolve, reject) => {
     socket.on('message', function listener(data) {
       if (data.includes('"error"')) reject(new Error(String(data)))

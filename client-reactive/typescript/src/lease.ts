@@ -2,8 +2,8 @@
 
 /**
  * Tracks for how long a membership is certain to be valid. Deliveries can wait in a socket while the process is suspended
- * or the link is down, and another member may meanwhile have taken over. The server reports a removal before it answers a later
- * ping, so each answer extends the lease.
+ * or the link is down, and another member may meanwhile have taken over. The server recalls them or reports the removal
+ * before it answers a later ping, so each answer extends the lease.
  */
 export class Lease {
   readonly #millis: number

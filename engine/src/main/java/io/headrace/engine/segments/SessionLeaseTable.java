@@ -17,20 +17,23 @@ final class SessionLeaseTable {
     /** About 100 bytes each. Further members append their heartbeats instead. */
     static final int MAX_LEASES = 8_192;
 
+    /** Longer leases could keep the table full, and their heartbeats are rare anyway. */
+    private static final int MAX_TIMEOUT_MILLIS = 600_000;
+
     private static final long MAX_STEP_MILLIS = 200;
     private static final long SWEEP_INTERVAL_MILLIS = 10_000;
 
-    private record Key(long segment, long session) {}
+    private record Key(long segment, long session, int timeoutMillis) {}
 
     private final Map<Key, Long> expiries = new HashMap<>();
     private long uptimeMillis;
     private long lastTickMillis = Long.MAX_VALUE;
     private long nextSweepMillis;
 
-    /** Returns false if there is no capacity for another lease. */
+    /** Returns false if the table does not accept the lease. */
     boolean renew(long segment, long session, int timeoutMillis) {
-        Key key = new Key(segment, session);
-        if (expiries.size() >= MAX_LEASES && !expiries.containsKey(key)) {
+        Key key = new Key(segment, session, timeoutMillis);
+        if (timeoutMillis > MAX_TIMEOUT_MILLIS || (expiries.size() >= MAX_LEASES && !expiries.containsKey(key))) {
             return false;
         }
         expiries.put(key, uptimeMillis + timeoutMillis);
@@ -38,7 +41,9 @@ final class SessionLeaseTable {
     }
 
     long remainingMillis(long segment, long session, int timeoutMillis) {
-        return Math.max(0, expiries.getOrDefault(new Key(segment, session), (long) timeoutMillis) - uptimeMillis);
+        return Math.max(
+                0,
+                expiries.getOrDefault(new Key(segment, session, timeoutMillis), (long) timeoutMillis) - uptimeMillis);
     }
 
     /** An expiry is confirmed first, because the member may be renewing its lease with a newer owner. */

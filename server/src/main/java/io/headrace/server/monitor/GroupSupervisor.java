@@ -3,6 +3,7 @@ package io.headrace.server.monitor;
 
 import io.headrace.bridge.StateNotification;
 import io.headrace.bridge.flow.EventFlow;
+import io.headrace.client.DeadLetter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.SegmentRange;
@@ -204,6 +205,8 @@ public final class GroupSupervisor implements AutoCloseable {
                 .flatMapSingle(stream -> limited(client.deadLetters(stream)
                                 .pending(EventFlow.DEFAULT_READER_OPTIONS)
                                 .take(GroupMeasurements.MAX_DEAD_LETTERS)
+                                // A member can name any stream.
+                                .filter(event -> DeadLetter.of(event).isPresent())
                                 .count())
                         .doOnSuccess(count -> measurements.addDeadLetters(stream, count)))
                 .ignoreElement();

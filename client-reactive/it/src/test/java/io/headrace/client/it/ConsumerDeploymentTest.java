@@ -11,6 +11,7 @@ import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.EventConsumer;
 import io.headrace.client.EventHandler;
+import io.headrace.client.FailurePolicy;
 import io.headrace.client.GroupReader;
 import io.headrace.client.HandlerException;
 import io.headrace.client.HeadraceClient;
@@ -340,5 +341,20 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         public Optional<ReadFrom> position(StreamName stream) {
             return Optional.empty();
         }
+    }
+
+    @Test
+    void fillsSubscribersBatchAfterPredecessorLeftWithoutAnswering() {
+        StreamName stream = stream("a", 1);
+        write(stream, 0, 3);
+        Flowable<Delivery<String>> deliveries = createCheckpointingGroup("g", stream)
+                .reader("r", Serializers.utf8())
+                .with(ConsumerOptions.defaults().withKeyOrder(false).withFailurePolicy(FailurePolicy.skip()))
+                .deliveries();
+        deliveries.blockingFirst();
+
+        assertThat(deliveries.buffer(3).blockingFirst())
+                .extracting(Delivery::attempt)
+                .containsExactly(1, 1, 1);
     }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Storing every attempt before its call would be slow. Instead, a member counts itself in {@link SegmentProgress#owners}
  * when it acquires a segment, and clears that count once it has advanced. If it finds that its predecessor did not get that
  * far, it <i>isolates</i> calls for a while: it makes one at a time, and stores each as failed before it starts.
+ * A subscriber without a handler may be waiting for a full batch, so its isolation ends on time, without a charge.
  */
 final class CrashGuard {
     /** If the bad event comes later, the consumer crashes again, but has advanced towards it. */
@@ -24,6 +25,7 @@ final class CrashGuard {
     private record Acquisition(long offset, int owners, long nanos) {}
 
     private final GroupEnvironment environment;
+    private final boolean hasHandler;
     private final Map<String, Acquisition> unproven = new HashMap<>();
 
     private boolean isIsolating;
@@ -34,17 +36,19 @@ final class CrashGuard {
 
     private Future<Void> storing = Future.succeededFuture();
 
-    CrashGuard(GroupEnvironment environment) {
+    CrashGuard(GroupEnvironment environment, boolean hasHandler) {
+        this.hasHandler = hasHandler;
         this.environment = environment;
     }
 
-    void onOpened(String segment, long offset, int owners) {
+    void onOpened(String segment, long offset, int owners, EventDispatcher.Owner member) {
         if (owners > 0) {
             unproven.put(segment, new Acquisition(offset, owners, environment.nanoTime()));
         }
         if (owners > 1) {
             isIsolating = true;
             isolationEndNanos = environment.nanoTime() + ISOLATION_TIME.toNanos();
+            var unused = environment.schedule(ISOLATION_TIME, member::wakeSubscriber);
         }
     }
 
@@ -56,7 +60,9 @@ final class CrashGuard {
         if (charged != null && charged.state == State.ABANDONED) {
             charged = null;
         }
-        isIsolating = isIsolating && (charged != null || environment.nanoTime() - isolationEndNanos < 0);
+        if (isIsolating && environment.nanoTime() - isolationEndNanos >= 0 && (charged == null || !hasHandler)) {
+            endIsolation();
+        }
         return isIsolating;
     }
 
@@ -78,8 +84,7 @@ final class CrashGuard {
         charged = null;
     }
 
-    /** Ends the isolation, because the bad event has been found. */
-    void onAttemptsExhausted() {
+    void endIsolation() {
         charged = null;
         isIsolating = false;
     }

@@ -114,7 +114,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         this.options = options;
         this.consumer = consumer;
         this.failures = new FailureResolver(options, deadLetters, this);
-        this.crashes = new CrashGuard(environment);
+        this.crashes = new CrashGuard(environment, consumer.hasHandler);
         this.timeouts = new DeliveryTimer(environment, options, consumer.hasHandler, this::deliveries);
         this.committer = committer;
     }
@@ -147,7 +147,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     public void open(
             String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
         segments.put(segment, new Segment(new DeliveryWindow(segment, options.keyOrder(), ready, progress)));
-        crashes.onOpened(segment, position.offset(), progress.owners());
+        crashes.onOpened(segment, position.offset(), progress.owners(), owner());
         if (committer != null) {
             committer.onSegmentAcquired();
         }
@@ -307,7 +307,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         }
         ready.poll(1);
         next.state = State.IN_PROGRESS;
-        crashes.onAttemptsExhausted();
+        crashes.endIsolation();
         failures.resolveExhausted(next);
         return List.of();
     }

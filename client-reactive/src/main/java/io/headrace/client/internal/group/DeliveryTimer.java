@@ -34,7 +34,12 @@ final class DeliveryTimer {
     }
 
     void start(EventDispatcher.Owner member) {
-        long millis = Math.min(MAX_CHECK_INTERVAL_MILLIS, options.ackTimeout().toMillis() / 4);
+        long millis = Math.min(
+                MAX_CHECK_INTERVAL_MILLIS,
+                Math.min(
+                                options.ackTimeout().toMillis(),
+                                options.sessionTimeout().toMillis())
+                        / 4);
         timer = environment.schedule(environment.untilNextTick(Duration.ofMillis(millis)), () -> {
             start(member);
             check(member);
@@ -47,6 +52,10 @@ final class DeliveryTimer {
 
     private void check(EventDispatcher.Owner member) {
         long now = environment.nanoTime();
+        if (!hasHandler && !member.hasLease(now)) {
+            // Another member may take over, so the subscriber must not start the deliveries that it has queued.
+            unanswered.get().toList().forEach(PendingDelivery::recall);
+        }
         List<PendingDelivery<?>> overdue = unanswered
                 .get()
                 .filter(delivery -> delivery.isOverdue(now, options.ackTimeout()))

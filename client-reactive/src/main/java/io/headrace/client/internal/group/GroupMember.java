@@ -2,6 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.HeadraceException;
@@ -137,6 +138,18 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
      */
     Future<GroupState> join(Consumer<GroupState> check, Predicate<String> mayReplace) {
         environment.follow(this);
+        // A rejection appends nothing, so no conflict would reveal that a shared replica was behind.
+        return tryJoin(check, mayReplace)
+                .recover(cause -> cause instanceof ConflictException || cause instanceof ClosedException
+                        ? environment
+                                .fetch()
+                                .compose(fetched -> phase == Phase.STOPPED
+                                        ? Future.failedFuture(cause)
+                                        : tryJoin(check, mayReplace))
+                        : Future.failedFuture(cause));
+    }
+
+    private Future<GroupState> tryJoin(Consumer<GroupState> check, Predicate<String> mayReplace) {
         return write(environment::update, state -> {
                     check.accept(state);
                     GroupUpdate update = new GroupUpdate(state);

@@ -13,6 +13,7 @@ import io.headrace.client.internal.revision.SharedState;
 import io.headrace.codecs.name.Names;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** The {@link StateModel} for reader group state, which is shared through a stream. */
 final class GroupModel implements StateModel<GroupState, GroupRecord> {
@@ -60,6 +61,11 @@ final class GroupModel implements StateModel<GroupState, GroupRecord> {
     @Override
     public GroupState apply(GroupState state, GroupRecord change) {
         return state.apply(change);
+    }
+
+    @Override
+    public GroupState applyAll(GroupState state, List<? extends GroupRecord> changes) {
+        return state.applyAll(changes);
     }
 
     @Override

@@ -228,14 +228,21 @@ public record GroupState(
      * @throws IllegalStateException if the record is invalid in this state, which indicates a faulty member
      */
     public GroupState apply(GroupRecord change) {
-        if (change instanceof Start start) {
-            return of(start);
-        }
-        if (change instanceof Replace replace) {
-            return replace.state();
-        }
+        return applyAll(List.of(change));
+    }
+
+    /** Like {@link #apply}, but copies the state only once. */
+    GroupState applyAll(List<? extends GroupRecord> changes) {
         Builder next = new Builder(this);
-        next.apply(change);
+        for (GroupRecord change : changes) {
+            if (change instanceof Start start) {
+                next = new Builder(of(start));
+            } else if (change instanceof Replace replace) {
+                next = new Builder(replace.state());
+            } else {
+                next.apply(change);
+            }
+        }
         return next.build();
     }
 

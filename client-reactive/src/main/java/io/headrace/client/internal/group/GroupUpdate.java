@@ -9,7 +9,11 @@ final class GroupUpdate {
 
     private final GroupState before;
     private final List<GroupRecord> records = new ArrayList<>();
+
+    /** The state after the first {@link #applied} records. Applying copies the state, so it waits until that is needed. */
     private GroupState state;
+
+    private int applied;
     private boolean completesSegments;
 
     GroupUpdate(GroupState before) {
@@ -19,17 +23,20 @@ final class GroupUpdate {
 
     /** Returns the state after the records added so far. */
     GroupState state() {
+        if (applied < records.size()) {
+            state = state.applyAll(records.subList(applied, records.size()));
+            applied = records.size();
+        }
         return state;
     }
 
     void add(GroupRecord change) {
-        records.add(change);
         if (change instanceof GroupRecord.CompleteSegment complete) {
             completesSegments = true;
-            state = state.withCompletedSegment(complete);
-        } else {
-            state = state.apply(change);
+            state = state().withCompletedSegment(complete);
+            applied++;
         }
+        records.add(change);
     }
 
     void addAll(List<GroupRecord> changes) {

@@ -22,6 +22,7 @@ public final class GroupView {
     /** Returns the IDs of the members with the given name or ID. */
     static List<String> membersNamed(GroupState state, String name) {
         return state.assigned().keySet().stream()
+                .filter(id -> id.startsWith(name))
                 .filter(id -> id.equals(name) || MemberId.nameOf(id).equals(name))
                 .toList();
     }

@@ -79,13 +79,11 @@ final class MemberAssignment {
             if (!assigned.containsKey(segment)) {
                 boolean wasReleased = Objects.requireNonNull(owned.remove(segment)).isReleasing;
                 dispatcher.close(segment);
-                acquireAtNanos = wasReleased
-                        ? nanos + SegmentBalancer.acquireDelay(state, id).toNanos()
-                        : nanos;
+                acquireAtNanos = wasReleased ? nanos + acquireDelayNanos(state) : nanos;
             }
         }
         if (assigned.size() > owned.size()) {
-            acquireAtNanos = nanos + SegmentBalancer.acquireDelay(state, id).toNanos();
+            acquireAtNanos = nanos + acquireDelayNanos(state);
             assigned.forEach((segment, offset) -> {
                 if (!owned.containsKey(segment)) {
                     open(state, segment, offset);
@@ -94,6 +92,12 @@ final class MemberAssignment {
         }
         unassignedSinceNanos.keySet().retainAll(state.unassigned().keySet());
         state.unassigned().keySet().forEach(segment -> unassignedSinceNanos.putIfAbsent(segment, nanos));
+    }
+
+    private long acquireDelayNanos(GroupState state) {
+        return SegmentBalancer.hasOnlySessions(state)
+                ? 0
+                : SegmentBalancer.acquireDelay(state, id).toNanos();
     }
 
     private void open(GroupState state, String name, long offset) {
@@ -132,8 +136,8 @@ final class MemberAssignment {
             }
             return;
         }
-        // A member that has yet to pass a checkpoint cannot acquire segments.
-        if (state.checkpoints().waiting().isEmpty()) {
+        // A member that has yet to pass a checkpoint cannot acquire segments. A single segment is never a surplus.
+        if (owned.size() > 1 && state.checkpoints().waiting().isEmpty()) {
             long surplus = owned.size() - releasingCount() - SegmentBalancer.quota(state, id);
             if (surplus > 0) {
                 shuffled(owned.keySet().stream().filter(this::mayRelease).toList()).stream()
@@ -181,6 +185,8 @@ final class MemberAssignment {
      * would otherwise omit or repeat the segments.
      */
     void addChanges(GroupUpdate update, long nanos) {
+        // The change of one segment does not affect another's offset or progress.
+        GroupState before = update.state();
         boolean hasReleased = false;
         for (Map.Entry<String, OwnedSegment> entry : owned.entrySet()) {
             String name = entry.getKey();
@@ -188,23 +194,23 @@ final class MemberAssignment {
                 update.add(new CompleteSegment(
                         id,
                         name,
-                        update.state().position(name, 0).range(),
+                        before.position(name, 0).range(),
                         Objects.requireNonNull(entry.getValue().successors)));
             } else if (entry.getValue().isReleasing && dispatcher.isDrained(name)) {
-                addProgress(update, changedProgress(update.state(), List.of(name)));
-                update.add(new ReleaseSegment(id, name, processedOffset(update.state(), name)));
+                addProgress(update, changedProgress(before, List.of(name)));
+                update.add(new ReleaseSegment(id, name, processedOffset(before, name)));
                 hasReleased = true;
             }
         }
         // Reacquiring a segment in the same update would leave it open but stopped.
         if (!hasReleased && !update.state().updating() && !dispatcher.isFinishing()) {
-            acquirable(update.state(), nanos).forEach(segment -> acquire(update, segment));
+            acquirable(update.state(), nanos).forEach(segment -> acquire(update, segment, before.progressIn(segment)));
         }
     }
 
     /** An acquisition clears the segment's progress, so a member that honors the progress stores it again. */
-    private void acquire(GroupUpdate update, String segment) {
-        SegmentProgress progress = dispatcher.inherit(update.state().progressIn(segment));
+    private void acquire(GroupUpdate update, String segment, SegmentProgress stored) {
+        SegmentProgress progress = dispatcher.inherit(stored);
         update.add(new AcquireSegment(id, segment));
         if (!progress.isEmpty()) {
             addProgress(update, Map.of(segment, progress));

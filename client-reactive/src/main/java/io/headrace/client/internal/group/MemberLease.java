@@ -58,6 +58,8 @@ final class MemberLease {
         if (renewal.isComplete()) {
             long sentNanos = environment.nanoTime();
             renewal = environment.renewSession().onComplete(isRenewed -> onRenewal(sentNanos, isRenewed), member::fail);
+        } else if (!isValid(environment.nanoTime())) {
+            member.wakeMember(); // an append uses another connection, and may still succeed
         }
     }
 

@@ -5,7 +5,6 @@ import io.headrace.codecs.name.RoutingKeyHash;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -45,7 +44,8 @@ final class SegmentBalancer {
                         || (other.getValue().size() == owned && other.getKey().compareTo(reader) < 0))
                 .count();
         int readers = state.assigned().size();
-        return state.segmentCount() / readers + (rank < state.segmentCount() % readers ? 1 : 0);
+        int segments = state.segmentCount();
+        return segments / readers + (rank < segments % readers ? 1 : 0);
     }
 
     /**
@@ -103,9 +103,10 @@ final class SegmentBalancer {
     static Optional<String> toRelease(GroupState state, String reader) {
         SortedMap<String, Long> segments = state.segmentsOf(reader);
         double minSize = state.assigned().keySet().stream()
-                .mapToDouble(other -> relativeSize(state, other))
-                .min()
-                .orElse(0);
+                        .mapToDouble(other -> weightedSize(state, other))
+                        .min()
+                        .orElse(0)
+                / maxDistance(state);
         double threshold = minSize + Math.max(1, state.unassigned().size()) + TOLERANCE;
         if (segments.size() <= 1 || relativeSize(state, reader) <= threshold) {
             return Optional.empty();
@@ -117,16 +118,19 @@ final class SegmentBalancer {
 
     /** Returns the reader's segment count, weighted by its load relative to the highest load. */
     static double relativeSize(GroupState state, String reader) {
-        int segments = state.segmentsOf(reader).size();
-        if (segments == 0) {
-            return 0;
-        }
-        long maxDistance = state.assigned().entrySet().stream()
+        return weightedSize(state, reader) / maxDistance(state);
+    }
+
+    private static double weightedSize(GroupState state, String reader) {
+        return (double) state.segmentsOf(reader).size() * distance(state, reader);
+    }
+
+    private static long maxDistance(GroupState state) {
+        return state.assigned().entrySet().stream()
                 .filter(other -> !other.getValue().isEmpty())
                 .mapToLong(other -> distance(state, other.getKey()))
                 .max()
                 .orElse(GroupState.MIN_DISTANCE);
-        return (double) segments * distance(state, reader) / maxDistance;
     }
 
     private static long distance(GroupState state, String reader) {
@@ -135,10 +139,10 @@ final class SegmentBalancer {
 
     /** Returns the reader's rank by load, where 0 is the most heavily loaded. */
     private static int ranking(GroupState state, String reader) {
-        List<String> bySize = state.assigned().keySet().stream()
-                .sorted(Comparator.comparingDouble((String other) -> relativeSize(state, other))
-                        .reversed())
-                .toList();
-        return Math.max(0, bySize.indexOf(reader));
+        Comparator<String> heaviestFirst = Comparator.comparingDouble((String other) -> -weightedSize(state, other))
+                .thenComparing(Comparator.naturalOrder());
+        return (int) state.assigned().keySet().stream()
+                .filter(other -> heaviestFirst.compare(other, reader) < 0)
+                .count();
     }
 }

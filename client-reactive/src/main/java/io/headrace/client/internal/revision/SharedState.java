@@ -86,7 +86,7 @@ public final class SharedState<S, U> {
 
     /** See {@link RevisionLog#attribute}. */
     public Future<Long> attribute(UUID id) {
-        return log.attribute(id);
+        return log.attribute(id).onFailure(this::restartIfDeleted);
     }
 
     /** Returns the number of bytes known to have been written since the last snapshot. */
@@ -94,16 +94,15 @@ public final class SharedState<S, U> {
         return offset - mark;
     }
 
-    /**
-     * Queues an operation. If the stream does not exist, resets the read offset, since it would be invalid in a
-     * recreated stream.
-     */
     private <R> Future<R> run(Supplier<Future<R>> operation) {
-        return operations.run(() -> operation.get().onFailure(cause -> {
-            if (cause instanceof NotFoundException) {
-                offset = -1;
-            }
-        }));
+        return operations.run(() -> operation.get().onFailure(this::restartIfDeleted));
+    }
+
+    /** The read offset would be invalid in a recreated stream. */
+    private void restartIfDeleted(Throwable cause) {
+        if (cause instanceof NotFoundException) {
+            offset = -1;
+        }
     }
 
     public Future<S> fetch() {

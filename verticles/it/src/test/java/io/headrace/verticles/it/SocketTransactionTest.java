@@ -150,4 +150,18 @@ final class SocketTransactionTest extends GatewayTest {
             assertThat(stored()).containsExactly(0, 2);
         }
     }
+
+    @Test
+    void commitsEventsThatArePipelinedBehindResume() throws Exception {
+        createStream("a", 1);
+        try (TestWebSocketPeer first = new TestWebSocketPeer();
+                TestWebSocketPeer second = new TestWebSocketPeer()) {
+            String id = begin(first, 30);
+            second.send(messageWithStream("resume", id)).send(publish(id, 1)).send(transactionMessage("commit", id));
+
+            for (String op : List.of("resumed", "published", "committed")) {
+                assertThat(second.nextJson().getString("op")).isEqualTo(op);
+            }
+        }
+    }
 }

@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Drives a {@link PeerWatchdog}. Uses one-shot timers, which do not fire in a burst after a process pause. */
@@ -32,7 +33,10 @@ final class PeerSilenceTimer {
     }
 
     void schedule() {
-        timerId = vertx.setTimer(PeerWatchdog.intervalMillis(timeout), id -> check());
+        // Rounding to the nearest multiple lets all idle members share one wake-up of the event loop.
+        long interval = PeerWatchdog.intervalMillis(timeout);
+        long sinceHalfway = Math.floorMod(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()) + interval / 2, interval);
+        timerId = vertx.setTimer(interval + interval / 2 - sinceHalfway, id -> check());
     }
 
     void cancel() {

@@ -3,63 +3,101 @@ package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.protocol.SocketOp;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 
 /**
- * Makes the requests of one WebSocket take effect in order, although several are in progress. A request waits only for earlier
- * ones whose effect it could observe or change. Confined to the connection's event loop.
+ * Makes the requests of one WebSocket take effect in order, although several are in progress. A request is deferred while an
+ * earlier one is in progress whose effect it could observe or change, and so are the requests behind it. Those that keep
+ * existing subscriptions alive are exempt, so that one unavailable stream does not stall the others. Confined to the
+ * connection's event loop.
  */
 final class RequestSequencer {
-    private static final class InFlight {
-        private int count;
-        private Promise<Void> drained = Promise.promise();
+    private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
-        void add(Future<?> request) {
-            count++;
-            request.onComplete(done -> {
-                if (--count == 0) {
-                    Promise<Void> waiting = drained;
-                    drained = Promise.promise();
-                    waiting.complete();
-                }
-            });
-        }
+    private record Request(SocketOp op, String id, int bytes, Runnable handler) {}
 
-        Future<Void> drained() {
-            return count == 0 ? Future.succeededFuture() : drained.future();
+    private final Runnable onProgress;
+    private final Deque<Request> deferred = new ArrayDeque<>();
+
+    /** The IDs of the subscriptions, joins and resumed transactions that have no response yet. */
+    private final List<String> opening = new ArrayList<>();
+
+    private int writes;
+    private long deferredBytes;
+
+    /** @param onProgress called when {@link #runDeferred} may succeed */
+    RequestSequencer(Runnable onProgress) {
+        this.onProgress = onProgress;
+    }
+
+    /** Runs a request's handler now, or defers it. */
+    void submit(SocketOp op, String id, int bytes, Runnable handler) {
+        if (isUnblocked(op, id) && (deferred.isEmpty() || mayOvertake(op, id))) {
+            handler.run();
+        } else {
+            deferred.add(new Request(op, id, bytes, handler));
+            deferredBytes += bytes;
         }
     }
 
-    private final InFlight writes = new InFlight();
-
-    /** Subscriptions and joins, until their start position has been resolved. */
-    private final InFlight starts = new InFlight();
-
-    private final Map<String, Future<?>> joins = new HashMap<>();
-
-    /** Returns a future that completes when a request may be handled. */
-    Future<?> turnOf(SocketOp op, String id) {
+    private boolean isUnblocked(SocketOp op, String id) {
         return switch (op) {
-            case PUBLISH, COMMIT -> starts.drained();
-            case SUBSCRIBE, JOIN, STATUS -> writes.drained();
-            case PERMIT, UNSUBSCRIBE -> joins.getOrDefault(id, Future.succeededFuture());
-            default -> Future.succeededFuture();
+            case PUBLISH, COMMIT, ABORT -> opening.isEmpty();
+            case SUBSCRIBE, JOIN, STATUS -> writes == 0;
+            case PERMIT, UNSUBSCRIBE -> !opening.contains(id);
+            default -> true;
         };
     }
 
-    void onWrite(Future<?> response) {
-        writes.add(response);
+    private boolean mayOvertake(SocketOp op, String id) {
+        return switch (op) {
+            case ACK, NACK, RELEASE, EXTEND, PING, AUTHENTICATE -> true;
+            case PERMIT -> deferred.stream().noneMatch(request -> request.id.equals(id));
+            default -> false;
+        };
     }
 
-    void onSubscribe(Future<?> response) {
-        starts.add(response);
+    /** Runs the oldest deferred request. Returns false if there is none, or if it must still wait. */
+    boolean runDeferred() {
+        Request next = deferred.peek();
+        if (next == null || !isUnblocked(next.op, next.id)) {
+            return false;
+        }
+        deferredBytes -= deferred.remove().bytes;
+        next.handler.run();
+        return true;
     }
 
-    void onJoin(String id, Future<?> response) {
-        joins.put(id, response);
-        response.onComplete(done -> joins.remove(id, response));
-        starts.add(response);
+    void trackWrite(Future<?> response) {
+        writes++;
+        response.onComplete(done -> {
+            writes--;
+            onProgress.run();
+        });
+    }
+
+    void trackOpening(String id, Future<?> response) {
+        opening.add(id);
+        response.onComplete(done -> {
+            opening.remove(id);
+            onProgress.run();
+        });
+    }
+
+    boolean isEmpty() {
+        return deferred.isEmpty();
+    }
+
+    /** Returns whether the connection must stop reading. */
+    boolean isFull() {
+        return deferredBytes >= MAX_DEFERRED_BYTES;
+    }
+
+    void clear() {
+        deferred.clear();
+        deferredBytes = 0;
     }
 }

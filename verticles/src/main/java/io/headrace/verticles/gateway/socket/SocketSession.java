@@ -88,8 +88,7 @@ public final class SocketSession implements SocketPeer {
     private enum WaitReason {
         PUBLISH_CAPACITY,
         QUOTA,
-        AUTHENTICATION,
-        EARLIER_REQUEST
+        AUTHENTICATION
     }
 
     /** A message that has not been handled yet. */
@@ -103,7 +102,7 @@ public final class SocketSession implements SocketPeer {
     private final SocketAccessFilter access;
     private final SocketSubscriptionHandler subscriptionHandler;
     private final SocketPublishHandler publishHandler;
-    private final RequestSequencer sequencer = new RequestSequencer();
+    private final RequestSequencer sequencer = new RequestSequencer(this::updateFlowControl);
 
     /** Budget for partially received large messages. */
     private final ByteBudget receiveBudget;
@@ -299,6 +298,7 @@ public final class SocketSession implements SocketPeer {
 
     /** Stops delivery at once, and closes the connection when the requests that have started have a response. */
     private void terminate(SocketCloseReason reason) {
+        sequencer.clear();
         pendingMessages.clear();
         subscriptionHandler.close();
         drainAndClose(reason);
@@ -322,6 +322,7 @@ public final class SocketSession implements SocketPeer {
     private void closeIfDrained() {
         if (state == State.DRAINING
                 && pendingMessages.isEmpty()
+                && sequencer.isEmpty()
                 && bytesInFlight == 0
                 && !isFull()
                 && channel.isWritable()) {
@@ -404,17 +405,17 @@ public final class SocketSession implements SocketPeer {
     }
 
     private void handle(PendingMessage pending) {
-        String id = "";
-        try {
+        reportErrors("", () -> {
             SocketMessage message = pending.parser.get();
-            id = message.id();
-            Future<?> turn = sequencer.turnOf(message.op(), id);
-            if (turn.isComplete()) {
-                handle(id, message, pending.bytes);
-            } else {
-                pendingMessages.addFirst(pending);
-                waitFor(WaitReason.EARLIER_REQUEST, turn);
-            }
+            String id = message.id();
+            Runnable handler = () -> reportErrors(id, () -> handle(id, message, pending.bytes));
+            reportErrors(id, () -> sequencer.submit(message.op(), id, pending.bytes, handler));
+        });
+    }
+
+    private void reportErrors(String id, Runnable step) {
+        try {
+            step.run();
         } catch (ProblemException | IllegalArgumentException e) {
             sendError(id, e);
         } catch (RuntimeException e) {
@@ -431,16 +432,17 @@ public final class SocketSession implements SocketPeer {
         }
         access.check(message);
         switch (message.op()) {
-            case PUBLISH -> sequencer.onWrite(publishHandler.publish(id, message, bytes));
-            case SUBSCRIBE -> sequencer.onSubscribe(subscriptionHandler.subscribe(id, message));
+            case PUBLISH -> sequencer.trackWrite(publishHandler.publish(id, message, bytes));
+            case SUBSCRIBE -> sequencer.trackOpening(id, subscriptionHandler.subscribe(id, message));
             case PERMIT -> subscriptionHandler.permit(id, message);
             case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
             case PRODUCER -> publishHandler.queryProducer(id, message);
             case BEGIN -> publishHandler.transactions().begin(id, message);
-            case COMMIT, ABORT -> sequencer.onWrite(publishHandler.endTransaction(id, message, bytes));
-            case RESUME -> publishHandler.transactions().resume(id, message);
+            case COMMIT, ABORT -> sequencer.trackWrite(publishHandler.endTransaction(id, message, bytes));
+            case RESUME ->
+                sequencer.trackOpening(id, publishHandler.transactions().resume(id, message));
             case STATUS -> publishHandler.transactions().status(id, message);
-            case JOIN -> sequencer.onJoin(id, subscriptionHandler.join(id, message));
+            case JOIN -> sequencer.trackOpening(id, subscriptionHandler.join(id, message));
 
             case ACK -> subscriptionHandler.ack(id, message);
             case NACK -> subscriptionHandler.nack(id, message);
@@ -539,8 +541,13 @@ public final class SocketSession implements SocketPeer {
         }
         isHandling = true;
         try {
-            while (!pendingMessages.isEmpty() && !shouldPause()) {
-                handle(pendingMessages.remove());
+            while (!isFull() && !isHandlingSuspended()) {
+                if (!sequencer.runDeferred()) {
+                    if (pendingMessages.isEmpty() || sequencer.isFull()) {
+                        break;
+                    }
+                    handle(pendingMessages.remove());
+                }
             }
         } finally {
             isHandling = false;
@@ -566,7 +573,7 @@ public final class SocketSession implements SocketPeer {
             });
         } else if (reservation == ReservationState.HELD
                 && !waits.contains(WaitReason.PUBLISH_CAPACITY)
-                && (state == State.CLOSED || (!isLarge && pendingMessages.isEmpty()))) {
+                && (state == State.CLOSED || (!isLarge && pendingMessages.isEmpty() && sequencer.isEmpty()))) {
             reservation = ReservationState.NONE;
             receiveBudget.release(options.maxMessageBytes());
         }
@@ -578,6 +585,10 @@ public final class SocketSession implements SocketPeer {
 
     /** Returns whether reads are paused for a reason other than the peer's failure to read. */
     private boolean isReadDeferred() {
+        return isHandlingSuspended() || sequencer.isFull();
+    }
+
+    private boolean isHandlingSuspended() {
         return !waits.isEmpty()
                 || reservation == ReservationState.REQUESTED
                 || bytesInFlight >= options.maxConnectionBytes();

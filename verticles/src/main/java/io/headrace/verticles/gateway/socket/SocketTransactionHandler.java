@@ -47,26 +47,27 @@ final class SocketTransactionHandler {
     void begin(String id, SocketMessage message) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
-        open(id, "begun", () -> publisher.begin(stream, lease));
+        var unused = open(id, "begun", () -> publisher.begin(stream, lease));
     }
 
-    void resume(String id, SocketMessage message) {
+    /** The future completes once the peer has a response. */
+    Future<?> resume(String id, SocketMessage message) {
         StreamName stream = message.stream();
         UUID transaction = message.transaction();
         Duration lease = message.lease();
         if (open.containsKey(transaction)) {
             throw ProblemException.badField("transaction", "is already open on this connection");
         }
-        open(id, "resumed", () -> publisher.resume(stream, transaction, lease));
+        return open(id, "resumed", () -> publisher.resume(stream, transaction, lease));
     }
 
-    private void open(String id, String op, Supplier<Future<Transaction<byte[]>>> call) {
+    private Future<?> open(String id, String op, Supplier<Future<Transaction<byte[]>>> call) {
         if (open.size() + opening >= MAX_OPEN) {
             throw new ProblemException(429, "this connection has reached its limit of " + MAX_OPEN + " transactions");
         }
         Future<Transaction<byte[]>> beginning = call.get();
         opening++;
-        beginning.onComplete(
+        return beginning.onComplete(
                 begun -> {
                     opening--;
                     Transaction<byte[]> previous = isClosed ? begun : open.put(begun.id(), begun);
