@@ -340,8 +340,15 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
                     });
         }
         PendingDelivery<T> delivery = new PendingDelivery<>(this, entries, events, nowNanos);
-        entries.forEach(entry -> entry.delivery = delivery);
+        setDelivery(entries, delivery);
         emitter.accept(delivery);
+    }
+
+    /** The loops that run for every event use indexes, because {@code forEach} allocates an iterator and a lambda. */
+    private static void setDelivery(List<Entry> entries, @Nullable PendingDelivery<?> delivery) {
+        for (int i = 0; i < entries.size(); i++) {
+            entries.get(i).delivery = delivery;
+        }
     }
 
     private Event<T> decode(Entry entry) {
@@ -367,7 +374,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     private void applyResponse(PendingDelivery<T> delivery, Runnable response) {
         if (!isStopped) {
-            delivery.entries.forEach(entry -> entry.delivery = null);
+            setDelivery(delivery.entries, null);
             crashes.onCallEnded();
             response.run();
         }
@@ -383,7 +390,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     void onAcknowledged(List<Entry> entries, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
         ready.onCallSucceeded();
-        entries.forEach(entry -> onProcessed(entry, output, outputBytes));
+        for (int i = 0; i < entries.size(); i++) {
+            onProcessed(entries.get(i), output, outputBytes);
+        }
     }
 
     private void onProcessed(Entry entry, List<StreamRecord<ByteBuffer>> output, long outputBytes) {

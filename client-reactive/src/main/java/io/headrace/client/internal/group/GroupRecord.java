@@ -32,7 +32,7 @@ public sealed interface GroupRecord {
     /** Replaces the entire state. */
     record Replace(GroupState state) implements GroupRecord {}
 
-    /** @param deadLetterStream where the reader sends failed events; other clients ignore it */
+    /** Adds a reader. Other clients ignore its dead-letter stream. */
     record AddReader(String reader, Optional<StreamName> deadLetterStream) implements GroupRecord {
         public AddReader(String reader) {
             this(reader, Optional.empty());
