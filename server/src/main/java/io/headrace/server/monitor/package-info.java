@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Collects the metrics of a node's partitions, HTTP requests and reader groups, and serves their history. Values are
+ * Collects the metrics of a node's partitions, HTTP requests and reader groups, and serves their history. The
+ * {@code GroupSupervisor} also expires group members. Values are
  * recorded on event loops and read on the worker thread that handles a scrape.
  */
 @NullMarked

@@ -103,7 +103,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     private long roundStartNanos;
     private long checkpointAtNanos;
 
-    /** The last time this member observed no reset in progress or attempted to complete one. */
+    /** When this member first observed the current reset, or last attempted to complete it. */
     private long resetSinceNanos;
 
     private Future<Void> publication = Future.succeededFuture();
@@ -476,7 +476,8 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     }
 
     private void completeStalledReset(GroupState state, long now) {
-        if (!state.updating()) {
+        // The previous round of an idle member may be long ago.
+        if (!state.updating() || !latest().updating()) {
             resetSinceNanos = now;
         } else if (now - resetSinceNanos > RESET_TIMEOUT.toNanos()) {
             resetSinceNanos = now;

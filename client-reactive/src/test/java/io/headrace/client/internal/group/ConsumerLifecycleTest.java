@@ -227,4 +227,15 @@ final class ConsumerLifecycleTest {
         assertThat(crashes).hasValueBetween(4, 5);
         assertFinalState();
     }
+
+    @Test
+    void measuresResetFromItsStartAfterLongIdleTime() {
+        group.start("a");
+        group.clock.runFor(Duration.ofMinutes(5));
+
+        group.server.append(List.of(new SetUpdating(true)));
+        group.clock.runFor(Duration.ofSeconds(20));
+
+        assertThat(group.server.state().updating()).isTrue();
+    }
 }
