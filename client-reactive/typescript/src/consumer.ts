@@ -58,7 +58,7 @@ export class Consumer {
         return // joining would replace a successor with the same name
       }
       this.#id = id
-      this.#lease = new Lease(this.#options.sessionTimeout, () => this.connection.send({ op: 'ping', id }))
+      this.#lease = new Lease(this.connection, id, this.#options.sessionTimeout)
       this.#permits = 0
       this.connection.send({ ...this.#options, op: 'join', id, group: this.group, permits: 0 })
     },
@@ -217,6 +217,7 @@ export class Consumer {
   }
 
   #forgetMembership(): void {
+    this.#lease?.close()
     this.#id = undefined
     this.#hasJoined = false
     this.#waiting.clear()

@@ -47,7 +47,7 @@ export class GroupReader extends Reader<Delivery> {
   }
 
   protected request(): { op: string } {
-    this.#lease = new Lease(this.#request.sessionTimeout, () => this.connection.send({ op: 'ping', id: this.id! }))
+    this.#lease = new Lease(this.connection, this.id!, this.#request.sessionTimeout)
     return this.#request
   }
 
@@ -97,6 +97,7 @@ export class GroupReader extends Reader<Delivery> {
   }
 
   protected discard(): void {
+    this.#lease?.close()
     this.#buffer.clear()
   }
 }

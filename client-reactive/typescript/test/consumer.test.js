@@ -119,8 +119,10 @@ test('confirms its membership before a call that follows a long silence', async 
   client.handle('s/g', delivery => handled.push(delivery.key))
   const socket = await accept()
   socket.reply('joined')
-  await until(() => Date.now() > 0)
-  socket.reply('event', { delivery: 'a', key: 'a' })
+  const { id } = socket.last
+  await until(() => Date.now() >= 10_000)
+  assert.equal(socket.sent.filter(({ op }) => op === 'ping').length >= 3, true)
+  socket.reply('event', { id, delivery: 'a', key: 'a' })
   assert.deepEqual([handled, socket.last.op], [[], 'ping'])
   socket.reply('pong')
   assert.deepEqual(handled, ['a'])

@@ -4,6 +4,7 @@ package io.headrace.server.monitor;
 import io.headrace.bridge.StateNotification;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.client.DeadLetter;
+import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.SegmentRange;
@@ -205,11 +206,16 @@ public final class GroupSupervisor implements AutoCloseable {
                 .flatMapSingle(stream -> limited(client.deadLetters(stream)
                                 .pending(EventFlow.DEFAULT_READER_OPTIONS)
                                 .take(GroupMeasurements.MAX_DEAD_LETTERS)
-                                // A member can name any stream.
-                                .filter(event -> DeadLetter.of(event).isPresent())
+                                .filter(GroupSupervisor::mayBeDeadLetter)
                                 .count())
                         .doOnSuccess(count -> measurements.addDeadLetters(stream, count)))
                 .ignoreElement();
+    }
+
+    /** A member can name any stream. The headers of a large event are not fetched. */
+    private static boolean mayBeDeadLetter(Event<?> event) {
+        return !(event.hasValue() || event.isTombstone())
+                || DeadLetter.of(event).isPresent();
     }
 
     /** Runs beside the visits, because confirming an expiry takes half of the member's session timeout. */

@@ -272,4 +272,9 @@ final class BridgeMember implements MemberPeer {
     public boolean isFull() {
         return false;
     }
+
+    @Override
+    public boolean disconnectsOnCrash() {
+        return false;
+    }
 }

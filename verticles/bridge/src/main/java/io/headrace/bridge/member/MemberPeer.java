@@ -38,6 +38,11 @@ public interface MemberPeer {
         return Integer.MAX_VALUE;
     }
 
+    /** Returns whether a crash of the peer shows as a closed connection, so that silence indicates a network problem. */
+    default boolean disconnectsOnCrash() {
+        return true;
+    }
+
     /** Returns whether the write queue is full. */
     boolean isFull();
 

@@ -23,6 +23,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -100,15 +101,22 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
 
     /** Joins the group by subscribing to its deliveries. */
     void join(Flowable<Delivery<byte[]>> deliveries, long permits) {
-        stopWatching = peer.watchSilence(
-                sessionTimeout,
-                () -> onFailure(new ProblemException(
-                        408,
-                        "reader was removed from its group because its connection was silent for "
-                                + sessionTimeout.toSeconds() + " seconds; join again")));
+        stopWatching = peer.watchSilence(sessionTimeout, this::onSilent);
         flow.permit(permits);
         flow.start(deliveries.map(
                 delivery -> new EventFlow.Item<>(delivery.event(), event -> encode(delivery, event), delivery::ack)));
+    }
+
+    private void onSilent() {
+        if (peer.disconnectsOnCrash()) {
+            // The deliveries may never have arrived, so they must not count as attempts.
+            List.copyOf(unacknowledged.keySet())
+                    .forEach(deliveryId -> remove(deliveryId).release());
+        }
+        onFailure(new ProblemException(
+                408,
+                "reader was removed from its group because its connection was silent for " + sessionTimeout.toSeconds()
+                        + " seconds; join again"));
     }
 
     private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> event) {

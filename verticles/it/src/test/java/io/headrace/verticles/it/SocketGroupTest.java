@@ -519,4 +519,47 @@ final class SocketGroupTest extends GatewayTest {
             eventually(() -> group.readers().blockingGet().isEmpty());
         }
     }
+
+    @Test
+    void chargesNoAttemptForDeliveryToSilentPeer() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 2);
+        JsonObject join = join("r", 1).put("maxAttempts", 1).put("onFailure", "skip");
+        for (int round = 0; round < 2; round++) {
+            long before = group.describe().blockingGet().revision();
+            try (TestWebSocketPeer silent = new TestWebSocketPeer(false, TestWebSocketPeer.JSON)) {
+                silent.send(join.copy().put("sessionTimeout", 3));
+                eventually(() -> group.describe().blockingGet().revision() > before);
+                eventually(() -> group.readers().blockingGet().isEmpty());
+            }
+        }
+
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(peer.send(join));
+            assertThat(number(peer.nextJson())).isZero();
+        }
+    }
+
+    @Test
+    void countsLargeDeadLetterAsPending() throws Exception {
+        createStream("a", 1);
+        createGroup();
+        StreamName failed = new StreamName(scope, "failed");
+        client.administration()
+                .createStream(failed, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS))
+                .blockingGet();
+        assertStatus(201, post(events("a"), "x".repeat(600_000)));
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(
+                    peer.send(join("r", 1).put("onFailure", "deadLetter").put("deadLetterStream", failed.toString())));
+            peer.send(message("nack", "g")
+                    .put("delivery", peer.nextJson().getString("delivery"))
+                    .put("permanent", true));
+
+            eventually(() -> HTTP.send(request("/metrics").build(), BodyHandlers.ofString())
+                    .body()
+                    .contains("headrace_dead_letters_pending{stream=\"" + failed + "\"} 1"));
+        }
+    }
 }

@@ -392,4 +392,15 @@ final class SocketTest extends GatewayTest {
                     .isEqualTo(peer.next().length());
         }
     }
+
+    @Test
+    void selectsCurrentProtocolIfBothAreOffered() {
+        java.net.http.WebSocket socket = HTTP.newWebSocketBuilder()
+                .subprotocols("headrace.json.v1", TestWebSocketPeer.JSON)
+                .buildAsync(TestWebSocketPeer.uri(), new java.net.http.WebSocket.Listener() {})
+                .join();
+        socket.abort();
+
+        assertThat(socket.getSubprotocol()).isEqualTo(TestWebSocketPeer.JSON);
+    }
 }

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.member.SocketMembershipManager;
+import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.client.HeadraceClient;
@@ -35,13 +36,17 @@ import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.ext.web.RoutingContext;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * The HTTP data API: {@code POST} and {@code GET} (also as server-sent events) on a stream's {@code events}, and
@@ -50,6 +55,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class DataApi implements SocketEnvironment {
     private static final String SOCKET = "/v1/socket";
+    private static final String SUBPROTOCOL_HEADER = "Sec-WebSocket-Protocol";
     private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
 
     private final HeadraceClient client;
@@ -157,7 +163,21 @@ public final class DataApi implements SocketEnvironment {
         Channel channel = Channels.of(request.request().connection());
         Principal principal = HttpAuthHandler.principalOf(request);
         long heartbeatMillis = HeartbeatParameter.intervalMillis(request);
+        preferCurrentProtocols(request.request().headers());
         request.request().toWebSocket().onSuccess(socket -> startSession(socket, channel, principal, heartbeatMillis));
+    }
+
+    /** The handshake selects the first offer that the server accepts, which includes the retired subprotocols. */
+    private static void preferCurrentProtocols(MultiMap headers) {
+        String offers = headers.get(SUBPROTOCOL_HEADER);
+        if (offers != null) {
+            headers.set(
+                    SUBPROTOCOL_HEADER,
+                    Arrays.stream(offers.split(","))
+                            .map(String::trim)
+                            .sorted(Comparator.comparing(SocketFormat::isRetired))
+                            .collect(Collectors.joining(",")));
+        }
     }
 
     private void startSession(ServerWebSocket socket, Channel channel, Principal principal, long heartbeatMillis) {
