@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -123,12 +124,12 @@ public final class ServerProcess implements AutoCloseable {
     /**
      * Waits for a matching line on standard output and returns it.
      *
-     * @throws IllegalStateException with the output, if the process exits first or is killed after five minutes
+     * @throws IllegalStateException with the output, if the process exits first or is killed as hung
      */
     public String awaitLine(Predicate<String> expected) {
         long start = System.nanoTime();
         try {
-            while (System.nanoTime() - start < HANG_NANOS) {
+            while (System.nanoTime() - start < HANG_NANOS || hasRecentChild()) {
                 boolean exited = !process.isAlive();
                 String text = output();
                 Optional<String> line = text.substring(0, text.lastIndexOf('\n') + 1)
@@ -154,6 +155,14 @@ public final class ServerProcess implements AutoCloseable {
         }
         kill();
         throw new IllegalStateException("not ready after " + HANG_SECONDS + " seconds:\n" + this);
+    }
+
+    /** A local cluster starts ZooKeeper, bookies and nodes in turn, and the hang limit applies to each of them. */
+    private boolean hasRecentChild() {
+        Instant oldest = Instant.now().minusSeconds(HANG_SECONDS);
+        return process.children()
+                .flatMap(child -> child.info().startInstant().stream())
+                .anyMatch(oldest::isBefore);
     }
 
     /** Waits for the process to exit and returns its exit code. */
