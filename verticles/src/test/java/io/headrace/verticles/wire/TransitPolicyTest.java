@@ -107,6 +107,9 @@ final class TransitPolicyTest {
 
     @Test
     void rejectsAppendsAfterPrematureAppend() {
+        // A connection that used the partition before it moved would also be notified of the move, at any time.
+        client.close();
+        client = store.connect();
         sendAndAssertDeferred(SETUP);
         client.append(WRITER, 1, 1, new byte[1], ID + 2);
         assertThat(client.read()).isEqualTo(WRONG_HOST);
