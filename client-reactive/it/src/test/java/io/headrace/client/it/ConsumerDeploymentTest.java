@@ -347,7 +347,7 @@ final class ConsumerDeploymentTest extends GroupTestBase {
     void fillsSubscribersBatchAfterPredecessorLeftWithoutAnswering() {
         StreamName stream = stream("a", 1);
         write(stream, 0, 3);
-        Flowable<Delivery<String>> deliveries = createCheckpointingGroup("g", stream)
+        Flowable<Delivery<String>> deliveries = createCheckpointingGroup("batches", stream)
                 .reader("r", Serializers.utf8())
                 .with(ConsumerOptions.defaults().withKeyOrder(false).withFailurePolicy(FailurePolicy.skip()))
                 .deliveries();
