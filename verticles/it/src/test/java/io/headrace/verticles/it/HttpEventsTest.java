@@ -199,7 +199,7 @@ final class HttpEventsTest extends GatewayTest {
         List<String> first = readEventStream(end, "", 1);
         assertThat(first).contains("event: subscribed");
         assertStatus(201, post(events("a"), "between"));
-        assertThat(data(readEventStream("", lastId(first), 2))).containsExactly("{}", "between");
+        assertThat(data(readEventStream("", lastId(first), 1))).containsExactly("between");
     }
 
     @Test
