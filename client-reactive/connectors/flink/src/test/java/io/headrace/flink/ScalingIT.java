@@ -162,7 +162,10 @@ final class ScalingIT extends FlinkSourceTestBase {
                             Duration.ZERO))
                     .getJobExecutionResult()
                     .get(HANG_SECONDS, TimeUnit.SECONDS);
-            assertThat(logged.text()).contains("early checkpoint for 1 merged segment(s)");
+            // A checkpoint that Flink takes at the start of the job may make the early checkpoint unnecessary.
+            String finished = "Finished reading split(s)";
+            assertThat(logged.text())
+                    .containsSubsequence(finished, finished, "as completed for source", "Adding split(s) to reader");
         }
         awaitAll();
     }
