@@ -77,6 +77,7 @@
     <vertx.version>5.2.3</vertx.version>
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <rocksdb.version>9.9.3</rocksdb.version>
+    <zstd.version>1.6.0-1</zstd.version>
     <zookeeper.version>3.9.6</zookeeper.version>
     <dropwizard-metrics.version>4.2.30</dropwizard-metrics.version>
     <snappy.version>1.1.10.7</snappy.version>
@@ -253,6 +254,11 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.bookkeeper</groupId>

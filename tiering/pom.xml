@@ -24,6 +24,10 @@
       <artifactId>netty-buffer</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-test-runner</artifactId>
       <scope>test</scope>

@@ -21,8 +21,11 @@ public record FeatureLevel(int number) {
     /** The node recovers streams whose first epochs have expired, and lists retained epochs and producer attributes. */
     public static final FeatureLevel HISTORY_EXPIRY = new FeatureLevel(4);
 
+    /** The node reads compressed log entries, and chunks with compressed records and segment descriptions. */
+    public static final FeatureLevel COMPRESSION = new FeatureLevel(5);
+
     /** The highest level that this version understands. */
-    public static final FeatureLevel LATEST = HISTORY_EXPIRY;
+    public static final FeatureLevel LATEST = COMPRESSION;
 
     /** Returns whether this level includes the formats of {@code required}. */
     public boolean supports(FeatureLevel required) {

@@ -302,6 +302,12 @@ public final class Settings {
             "Time after which data moves from the log to long-term storage regardless of its size. The"
                     + " delay is multiplied by 6 for s3 and by 12 for open transactions.");
 
+    public static final Setting<CompressionType> COMPRESSION = Setting.choice(
+            "compression",
+            EnumSet.allOf(CompressionType.class),
+            CompressionType.ZSTD,
+            "Compression of new data in long-term storage and on bookies. Existing data stays readable with either value.");
+
     public static final Setting<Integer> SCRUB_RATE_MIB = Setting.number(
             "scrub-rate-mib",
             "N",
@@ -545,6 +551,7 @@ public final class Settings {
             TIER2,
             TIER2_LAG_MIB,
             TIER2_DELAY,
+            COMPRESSION,
             SCRUB_RATE_MIB,
             SCRUB_PERIOD,
             RETENTION_CHECK_INTERVAL,
