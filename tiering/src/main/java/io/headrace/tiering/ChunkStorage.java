@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A chunk whose name ends with {@link ChunkName#CHECKSUM_SUFFIX} is stored with checksums. Every read verifies them,
  * and fails with CORRUPT if bytes are corrupt or missing. {@link #length}, {@link #seal} and {@link #list} report the
- * stored size, which includes the checksums. Merging such chunks verifies and copies the sources and never consumes
+ * stored size, which includes the checksums and reflects compression.
+ * Merging such chunks verifies and copies the sources and never consumes
  * them; a retried merge may fail with ALREADY_EXISTS.
  *
  * <p>See {@link ChunkName} for the naming rules. A name cannot be both a chunk and a directory: {@code a/b} and
@@ -41,9 +42,15 @@ public interface ChunkStorage extends AutoCloseable {
      * Atomically creates a sealed chunk with the given contents. The chunk is durable once acknowledged. After
      * UNAVAILABLE the chunk may exist or appear later, so retry with a different name.
      *
+     * @param labels describe the contents; ignored unless the chunk has checksums
      * @param put fails with ALREADY_EXISTS if the chunk already exists
      */
-    void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put);
+    void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put);
+
+    /** Creates a sealed chunk without labels. */
+    default void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
+        put(chunk, bytes, List.of(), executor, put);
+    }
 
     /**
      * Creates an empty chunk and opens it for writing. After UNAVAILABLE the chunk may exist, so retry with a different
@@ -64,6 +71,14 @@ public interface ChunkStorage extends AutoCloseable {
      *     chunk
      */
     void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read);
+
+    /**
+     * Scans a checksummed chunk for its labels, which can take as long as reading it.
+     *
+     * @param labels receives the labels in the order in which they were written, except those that are corrupt or whose
+     *     data was not written completely
+     */
+    void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels);
 
     /**
      * Retrieves the chunk length in bytes. Once the chunk is readable, this is at least the length acknowledged to its
@@ -102,10 +117,11 @@ public interface ChunkStorage extends AutoCloseable {
      *
      * @param target a new name, used only for this merge
      * @param sources one or more distinct slices; all other bytes are omitted
+     * @param labels describe the target; the labels of the sources are not copied
      * @param merged receives the target length, which is the sum of the slice lengths. Fails with ALREADY_EXISTS if the
      *     target exists, unless it is known to be the complete result of an earlier attempt
      */
-    void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged);
+    void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged);
 
     /** Closes the storage. In-flight operations fail with UNAVAILABLE. Blocks briefly. */
     @Override

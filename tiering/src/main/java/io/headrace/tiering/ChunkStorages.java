@@ -96,9 +96,9 @@ public final class ChunkStorages {
 
     /** Opens a directory whose chunks may refer to journal files; see {@link RetainedFileManager#open}. Blocks. */
     public static Opened openShared(
-            Path directory, DiskPacer pacer, SharedJournal journal, RetainedFileOptions options) {
-        FileChunkStorage storage = FileChunkStorage.open(directory, StorageOptions.DEFAULTS, pacer);
-        return new Opened(storage, storage.shareFilesWith(journal, options));
+            Path directory, StorageOptions options, DiskPacer pacer, SharedJournal journal, RetainedFileOptions retention) {
+FileChunkStorage storage = FileChunkStorage.open(directory, options, pacer);
+return new Opened(storage, storage.shareFilesWith(journal, retention));
     }
 
     /**

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import java.util.List;
 import io.netty.buffer.ByteBuf;
 
 /**
@@ -34,8 +35,9 @@ public interface ChunkWriter {
      * instead of copying the bytes. The log may be truncated afterwards in either case.
      *
      * @param origin the location of the bytes in the log; ignored unless it covers all of them
+     * @param labels describe the bytes; ignored unless the chunk has checksums
      */
-    default void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
+    default void write(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
         write(offset, bytes, written);
     }
 

@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import io.headrace.tiering.compression.CompressionPolicy;
+
 /**
- * Timeouts and resource limits for a storage. All values must be at least 1.
+ * Timeouts, resource limits and compression for a storage. All numbers must be at least 1.
  *
  * @param deadlineMillis the timeout for an operation without data, including time spent in the queue
  * @param minBytesPerSecond the minimum expected throughput; the timeout is extended by the time needed to transfer
@@ -10,11 +12,12 @@ package io.headrace.tiering;
  * @param maxBytesInFlight the maximum memory held by concurrent operations, and therefore by any single operation
  * @param maxWaiting the maximum number of queued operations; further operations are rejected
  * @param workers the maximum number of concurrent operations
+ * @param compression applies to writes that have a {@link ChunkLabel}
  */
 public record StorageOptions(
-        long deadlineMillis, long minBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers) {
+        long deadlineMillis, long minBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers, CompressionPolicy compression) {
 
-    public static final StorageOptions DEFAULTS = new StorageOptions(30_000, 1 << 20, 256L << 20, 10_000, 16);
+    public static final StorageOptions DEFAULTS = new StorageOptions(30_000, 1 << 20, 256L << 20, 10_000, 16, CompressionPolicy.fixed(true));
 
     public StorageOptions {
         if (deadlineMillis < 1 || minBytesPerSecond < 1 || maxBytesInFlight < 1 || maxWaiting < 1 || workers < 1) {
@@ -30,18 +33,22 @@ public record StorageOptions(
     }
 
     public StorageOptions withDeadlineMillis(long millis) {
-        return new StorageOptions(millis, minBytesPerSecond, maxBytesInFlight, maxWaiting, workers);
+        return new StorageOptions(millis, minBytesPerSecond, maxBytesInFlight, maxWaiting, workers, compression);
     }
 
     public StorageOptions withMaxBytesInFlight(long bytes) {
-        return new StorageOptions(deadlineMillis, minBytesPerSecond, bytes, maxWaiting, workers);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, bytes, maxWaiting, workers, compression);
     }
 
     public StorageOptions withMaxWaiting(int operations) {
-        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, operations, workers);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, operations, workers, compression);
     }
 
     public StorageOptions withWorkers(int count) {
-        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, maxWaiting, count);
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, maxWaiting, count, compression);
+    }
+
+    public StorageOptions withCompression(CompressionPolicy policy) {
+        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, maxWaiting, workers, policy);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import java.util.List;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -42,14 +43,7 @@ public final class SyncChunkClient {
         try {
             int length =
                     Math.toIntExact(await((Callback<Long> callback) -> storage.length(chunk, Runnable::run, callback)));
-            if (length == 0) {
-                return Optional.of("");
-            }
-            ByteBuf bytes =
-                    await(callback -> storage.read(chunk, 0, Unpooled.buffer(length, length), Runnable::run, callback));
-            String text = bytes.toString(StandardCharsets.UTF_8);
-            bytes.release();
-            return Optional.of(text);
+            return Optional.of(length == 0 ? "" : new String(read(chunk, 0, length), StandardCharsets.UTF_8));
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.NOT_FOUND) {
                 return Optional.empty();
@@ -58,11 +52,24 @@ public final class SyncChunkClient {
         }
     }
 
+    /** Reads a range of at least one byte. */
+    public byte[] read(String chunk, long offset, int length) {
+        byte[] bytes = new byte[length];
+        ByteBuf filled = await(callback -> storage.read(chunk, offset, Unpooled.wrappedBuffer(bytes).clear(), Runnable::run, callback));
+        filled.release();
+        return bytes;
+    }
+
     /** Reads and discards a range of at least one byte, which verifies its checksums. */
     public void verify(String chunk, long offset, int length) {
         ByteBuf bytes = await(callback -> storage.read(
                 chunk, offset, PooledByteBufAllocator.DEFAULT.directBuffer(length, length), Runnable::run, callback));
         bytes.release();
+    }
+
+    /** See {@link ChunkStorage#readLabels}. */
+    public List<ChunkLabel> readLabels(String chunk) {
+        return await(callback -> storage.readLabels(chunk, Runnable::run, callback));
     }
 
     boolean isEmpty() {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import static io.headrace.tiering.TestChunkClient.label;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.tiering.StorageException.Kind;
@@ -49,5 +50,27 @@ abstract class ChunkChecksumContract extends ChunkNamingContract {
         TestChunkClient chunks = newClient();
         chunks.put(name("a"), SeededBytes.of(1, 5));
         assertFails(Kind.BAD_REQUEST, () -> chunks.merge(name("c.rec"), List.of(new ChunkSlice(name("a"), 5))));
+    }
+
+    @Test
+    void compressesLabeledWritesAndMerges() {
+        int size = 6_000_000;
+        byte[] first = SeededBytes.compressible(1, size);
+        byte[] second = SeededBytes.compressible(2, 500_000);
+        TestChunkClient chunks = newClient();
+        TestChunkClient.Writer writer = chunks.create(name("a.rec"));
+        writer.write(first, label(0, size));
+        writer.write(second, label(size, second.length));
+        writer.seal();
+        chunks.put(name("b.rec"), second, label(0, second.length));
+        byte[] all = SeededBytes.concat(first, second, second);
+
+        newClient().merge(name("c.rec"), List.of(new ChunkSlice(name("a.rec"), size + second.length), new ChunkSlice(name("b.rec"), second.length)), label(0, all.length));
+
+        assertThat(chunks.length(name("a.rec"))).isLessThan(size / 3);
+        assertThat(chunks.length(name("c.rec"))).isLessThan(size / 3);
+        assertThat(chunks.read(name("c.rec"), 0, all.length)).isEqualTo(all);
+        assertThat(chunks.readLabels(name("a.rec"))).containsExactly(label(0, size), label(size, second.length));
+        assertThat(chunks.readLabels(name("c.rec"))).containsExactly(label(0, all.length));
     }
 }

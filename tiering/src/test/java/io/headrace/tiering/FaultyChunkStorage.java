@@ -63,12 +63,12 @@ public final class FaultyChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
+    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         call(
                 true,
                 executor,
                 put,
-                callback -> delegate.put(chunk, bytes, executor, callback),
+                callback -> delegate.put(chunk, bytes, labels, executor, callback),
                 bytes::release,
                 done -> {});
     }
@@ -99,6 +99,11 @@ public final class FaultyChunkStorage implements ChunkStorage {
     }
 
     @Override
+    public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+call(executor, labels, callback -> delegate.readLabels(chunk, executor, callback));
+}
+
+    @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
         call(executor, length, callback -> delegate.length(chunk, executor, callback));
     }
@@ -120,8 +125,8 @@ public final class FaultyChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
-        call(executor, merged, callback -> delegate.merge(target, sources, executor, callback));
+    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+        call(executor, merged, callback -> delegate.merge(target, sources, labels, executor, callback));
     }
 
     @Override

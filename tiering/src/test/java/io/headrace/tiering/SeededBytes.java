@@ -35,4 +35,13 @@ public final class SeededBytes {
         }
         return all;
     }
+
+    /** Returns data that shrinks to less than a third. */
+    public static byte[] compressible(long seed, int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = i % 64 < 8 ? byteAt(seed, i) : (byte) (i % 64);
+        }
+        return bytes;
+    }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
+import io.netty.buffer.Unpooled;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
 import io.netty.buffer.ByteBuf;
@@ -39,12 +40,12 @@ public final class TestChunkClient {
         return await(this.<String>call(callback -> storage.identity(loop, callback)));
     }
 
-    public void put(String chunk, byte[] bytes) {
-        await(putAsync(chunk, bytes));
+    public void put(String chunk, byte[] bytes, ChunkLabel... labels) {
+        await(putAsync(chunk, bytes, labels));
     }
 
-    public CompletableFuture<Done> putAsync(String chunk, byte[] bytes) {
-        return call(callback -> storage.put(chunk, buffer(bytes), loop, callback));
+    public CompletableFuture<Done> putAsync(String chunk, byte[] bytes, ChunkLabel... labels) {
+        return call(callback -> storage.put(chunk, buffer(bytes), List.of(labels), loop, callback));
     }
 
     public Writer create(String chunk) {
@@ -107,8 +108,12 @@ public final class TestChunkClient {
         return all;
     }
 
-    public long merge(String target, List<ChunkSlice> sources) {
-        return await(this.<Long>call(callback -> storage.merge(target, sources, loop, callback)));
+    public long merge(String target, List<ChunkSlice> sources, ChunkLabel... labels) {
+        return await(this.<Long>call(callback -> storage.merge(target, sources, List.of(labels), loop, callback)));
+    }
+
+    public List<ChunkLabel> readLabels(String chunk) {
+        return await(this.<List<ChunkLabel>>call(callback -> storage.readLabels(chunk, loop, callback)));
     }
 
     /** Submits a call on the test loop. */
@@ -146,6 +151,11 @@ public final class TestChunkClient {
         }
     }
 
+    /** Returns a label whose content differs for each range. */
+    public static ChunkLabel label(long offset, int length) {
+        return new ChunkLabel(offset, length, Unpooled.wrappedBuffer(SeededBytes.of(offset + length, 20)));
+    }
+
     static ByteBuf buffer(byte[] bytes) {
         return PooledByteBufAllocator.DEFAULT
                 .directBuffer(Math.max(1, bytes.length))
@@ -162,6 +172,10 @@ public final class TestChunkClient {
 
         public long write(long offset, byte[] bytes) {
             return await(writeAsync(offset, bytes));
+        }
+
+        public long write(byte[] bytes, ChunkLabel label) {
+            return await(TestChunkClient.this.<Long>call(callback -> writer.write(label.offset(), buffer(bytes), new LogRanges(""), List.of(label), callback)));
         }
 
         public CompletableFuture<Long> writeAsync(long offset, byte[] bytes) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkInfo;
@@ -27,7 +28,7 @@ final class InMemoryArchiveStorage implements ChunkStorage {
     boolean dropNextResponse;
 
     @Override
-    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
+    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         if (chunks.putIfAbsent(chunk, ByteBufUtil.getBytes(bytes)) != null) {
             put.failed(new StorageException(Kind.ALREADY_EXISTS, chunk));
         } else if (dropNextResponse) {
@@ -47,6 +48,11 @@ final class InMemoryArchiveStorage implements ChunkStorage {
             read.done(into.writeBytes(bytes, (int) offset, into.writableBytes()));
         }
     }
+
+    @Override
+    public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+throw new UnsupportedOperationException("only a rebuild reads labels");
+}
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -91,7 +97,7 @@ final class InMemoryArchiveStorage implements ChunkStorage {
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
         throw new UnsupportedOperationException();
     }
 

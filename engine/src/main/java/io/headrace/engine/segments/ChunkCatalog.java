@@ -33,6 +33,10 @@ public final class ChunkCatalog {
     private long tag;
     private long firstWithChecksums;
     private String storage = "";
+    private boolean hasLabels;
+
+    /** Volatile: the frame that enabled labels, or 0 if that was before the restored checkpoint. */
+    private long labelsFrame;
 
     /** Volatile: the frame in which a chunk last became unused. */
     private long lastUnusedFrame;
@@ -68,6 +72,21 @@ public final class ChunkCatalog {
             throw LogException.olderFormat("the partition");
         }
         firstWithChecksums = firstChunk;
+    }
+
+    /** Returns whether new chunk writes have labels; see {@link TierRecord.LabelsEnabled}. */
+    public boolean hasLabels() {
+        return hasLabels;
+    }
+
+    /** Returns the frame that enabled labels, or 0 if none has since the restored checkpoint. */
+    public long labelsFrame() {
+        return labelsFrame;
+    }
+
+    void enableLabels(long frame) {
+        hasLabels = true;
+        labelsFrame = frame;
     }
 
     /** Returns a chunk number higher than any recorded so far. */
@@ -172,14 +191,15 @@ public final class ChunkCatalog {
 
     /** Returns a chunk's file name, relative to {@link #directory}. */
     public String fileName(long number, long epoch) {
-        return number + "-" + epoch + ChunkName.CHECKSUM_SUFFIX;
+        return new ChunkId(number, epoch).fileName();
     }
 
     /** Registers the handlers for long-term storage records. */
     void registerHandlers() {
         state.add(TierRecord.Storage.class, (record, frame) -> setStorage(record.tag(), record.identity()));
         state.add(TierRecord.ChecksumsEnabled.class, (record, frame) -> enableChecksums(record.firstChunk()));
-        state.add(TierRecord.Flushed.class, this::applyFlushed);
+        state.add(TierRecord.LabelsEnabled.class, (record, frame) -> enableLabels(frame));
+state.add(TierRecord.Flushed.class, this::applyFlushed);
         state.add(TierRecord.ChunkSealed.class, (record, frame) -> {
             // A chunk that has become unused is already stored as complete.
             Chunk chunk = growing.remove(record.chunk());

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import org.jspecify.annotations.Nullable;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.Frame;
 import io.headrace.engine.partition.LogRecord;
@@ -66,6 +67,15 @@ sealed interface DataRecord extends LogRecord {
             out.writeLong(time).writeLong(writerHigh).writeLong(writerLow);
             out.writeLong(eventNumber).writeInt(eventCount);
             out.writeBytes(data, data.readerIndex(), data.readableBytes());
+        }
+
+        /**
+         * Decodes the record whose data is the given extent of a frame. Returns null for an {@link AppendPart}, which
+         * always has more data than fits in this record.
+         */
+        static @Nullable Append ofExtent(ByteBuf frame, int position, int length) {
+            int fieldBytes = FIXED_BYTES - 1;
+            return length > MAX_DATA ? null : read(frame.slice(position - fieldBytes, fieldBytes + length));
         }
 
         /** Decodes a record without copying: its data is {@code in}, positioned at the first data byte. */

@@ -192,6 +192,14 @@ public final class Segment {
         return length;
     }
 
+    /**
+     * Returns the length without uncommitted merges. Their data can be in committed frames, but a failover may give its
+     * offsets to other data.
+     */
+    public long settledLength(long committedFrame) {
+        return bindings != null && bindings.mergeFrame > committedFrame ? bindings.mergeOffset : length;
+    }
+
     /** Returns the total size of the segment's log extents in bytes. */
     public long logBytes() {
         return logBytes;

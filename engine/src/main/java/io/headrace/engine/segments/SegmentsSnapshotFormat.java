@@ -34,13 +34,16 @@ import java.util.List;
  * </pre>
  */
 final class SegmentsSnapshotFormat {
-    private static final int VERSION = 2;
+    private static final int BASELINE_VERSION = 2;
+
+    /** Has the same layout, and stands for {@link TierRecord.LabelsEnabled}. */
+    private static final int VERSION = 3;
 
     private SegmentsSnapshotFormat() {}
 
     /** Writes a snapshot. The state's rows must be up to date. */
     static void write(SegmentsState state, ByteBuf out) {
-        out.writeByte(VERSION);
+        out.writeByte(state.chunks().hasLabels() ? VERSION : BASELINE_VERSION);
         Varint.write(out, state.nextId());
         writeChunks(state.chunks(), out);
         Varint.write(out, state.count());
@@ -111,7 +114,9 @@ final class SegmentsSnapshotFormat {
     /** Restores a snapshot into an empty state. Fails if the snapshot is malformed or has an unsupported version. */
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
-        if (version != VERSION) {
+        if (version == VERSION) {
+state.chunks().enableLabels(0);
+} else if (version != BASELINE_VERSION) {
             throw version < VERSION
                     ? LogException.olderFormat("the partition")
                     : LogException.newerFormat("snapshot has unsupported version " + version + ", expected " + VERSION);

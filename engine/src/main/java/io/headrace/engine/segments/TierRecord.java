@@ -65,4 +65,11 @@ public sealed interface TierRecord extends SegmentRecord {
      */
     @TypeId(50)
     record ChunkRewritten(long segment, long source, long chunk, long epoch, int length) implements TierRecord {}
+
+    /**
+     * Precedes the first chunk write with a {@link SegmentLabel}, which may also be compressed. Version 0.3.0 would report
+     * such chunks as corrupt, but refuses a partition with this record.
+     */
+    @TypeId(51)
+    record LabelsEnabled() implements TierRecord {}
 }

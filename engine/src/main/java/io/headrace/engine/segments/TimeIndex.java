@@ -163,6 +163,20 @@ final class TimeIndex {
      * Returns the earliest possible append time of the byte at an offset, in milliseconds. The index must not be empty.
      */
     long millisOf(long offset) {
+        return 1000 * first(indexOf(offset));
+    }
+
+    /** Like {@link #millisOf}, but returns the start of the latest possible second. */
+    long lastMillisOf(long offset) {
+        return 1000 * last(indexOf(offset));
+    }
+
+    /** Returns the last known event boundary at or before an offset, or 0 if none is known. */
+    long previousEventBoundary(long offset) {
+        return count == 0 || offset(0) > offset ? 0 : offset(indexOf(offset));
+    }
+
+    private int indexOf(long offset) {
         int low = 0;
         int high = count - 1;
         while (low < high) {
@@ -173,7 +187,7 @@ final class TimeIndex {
                 high = middle - 1;
             }
         }
-        return 1000 * first(low);
+        return low;
     }
 
     /** Returns the first known event boundary at or after an offset, or {@code length} if none is known. */

@@ -67,6 +67,8 @@ final class TieredPartition implements AutoCloseable {
     /** Number of idle segments that the next owner keeps in memory. */
     int idleSegments = 2;
 
+    boolean mayEnableLabels = true;
+
     private Partition<SegmentCommand, SegmentReply> partition;
     private boolean serving;
 
@@ -135,8 +137,7 @@ final class TieredPartition implements AutoCloseable {
                         tasks::add,
                         command -> tasks.add(() -> partition.submit(command, ignored)),
                         options,
-                        blocks,
-                        now -> status = now),
+                        blocks, () -> mayEnableLabels, now -> status = now),
                 SegmentMemoryLimits.ofIdle(idleSegments));
         PartitionOptions bounds = new PartitionOptions(4, 8 << 20, 2 << 20, 1 << 20, 1000);
         Partition<SegmentCommand, SegmentReply> fresh =

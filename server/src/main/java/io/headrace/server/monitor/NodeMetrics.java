@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.monitor;
 
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
@@ -102,7 +103,16 @@ public final class NodeMetrics {
         });
     }
 
+    /** Adds the compression counters of {@code chunks} or of the {@code log}. */
+    public void addCompression(String destination, CompressionPolicy compression) {
+        metrics.add(samples -> {
+            samples.add(Metric.COMPRESSION_INPUT_BYTES, compression.inputBytes(), destination);
+            samples.add(Metric.COMPRESSION_OUTPUT_BYTES, compression.outputBytes(), destination);
+        });
+    }
+
     public void addStorage(LongTermStorage storage) {
+addCompression("chunks", storage.compression());
         metrics.add(samples -> {
             samples.add(Metric.STORAGE_WRITERS_BLOCKED, storage.isThrottlingWriters());
             storage.retainedFiles().ifPresent(files -> {

@@ -174,7 +174,7 @@ public final class NodePartitions {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
                 loadReports(loop),
-                tier2.createTier(name, loop, self),
+                tier2.createTier(name, loop, self, () -> featureLevel.get().supports(FeatureLevel.COMPRESSION)),
                 segmentMemory);
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import io.headrace.tiering.StorageOptions;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.journal.CorruptJournalException;
 import io.headrace.persistence.journal.JournalLogStore;
@@ -131,7 +132,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
     }
 
     /** Opens a long-term storage directory, which shares the journal's files and pacer if it is on the same disk. */
-    ChunkStorages.Opened openStorage(Path directory, Settings settings) throws IOException {
+    ChunkStorages.Opened openStorage(Path directory, StorageOptions storage, Settings settings) throws IOException {
         Path existing = directory.toAbsolutePath();
         while (!Files.exists(existing)) {
             existing = Objects.requireNonNull(existing.getParent());
@@ -148,7 +149,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
                 slackBytes,
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 () -> space(target, slackBytes));
-        return ChunkStorages.openShared(directory, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
+        return ChunkStorages.openShared(directory, storage, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
     }
 
     /** Space counts as short before writers are paused, so that cleaning can prevent the pause. */

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import io.headrace.server.settings.CompressionType;
+import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.SegmentCommand;
@@ -71,6 +74,7 @@ public final class LongTermStorage implements AutoCloseable {
     private final @Nullable ChunkStorage storage;
     private final @Nullable StorageClaim claim;
     private final StorageCallMetrics calls;
+private final CompressionPolicy compression;
     private final TierOptions options;
     private final TierBudgets budgets;
     private final BacklogLimiter limiter;
@@ -82,8 +86,7 @@ public final class LongTermStorage implements AutoCloseable {
             URI address,
             @Nullable ChunkStorage storage,
             Function<ChunkStorage, TokenIssuer> issuer,
-            StorageCallMetrics calls,
-            TierOptions options,
+            StorageCallMetrics calls, CompressionPolicy compression, TierOptions options,
             TierBudgets budgets,
             BacklogLimiter limiter,
             Optional<RetainedFileManager> retained) {
@@ -98,6 +101,7 @@ public final class LongTermStorage implements AutoCloseable {
             this.storage = claim.guard(storage);
         }
         this.calls = calls;
+this.compression = compression;
         this.options = options;
         this.budgets = budgets;
         this.limiter = limiter;
@@ -120,9 +124,11 @@ public final class LongTermStorage implements AutoCloseable {
         }
         URI address = configured.orElse(data.resolve("tier2").toUri());
         StorageCallMetrics calls = new StorageCallMetrics();
+boolean compresses = settings.get(Settings.COMPRESSION) == CompressionType.ZSTD;
+CompressionPolicy compression = compresses && journal.isPresent() ? new CompressionPolicy(CompressionThrottle.forThisMachine()) : CompressionPolicy.fixed(compresses);
 
         Optional<ChunkStorages.Opened> opened =
-                address.equals(Settings.NO_TIER2) ? Optional.empty() : Optional.of(open(address, journal, settings));
+                address.equals(Settings.NO_TIER2) ? Optional.empty() : Optional.of(open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings));
         ChunkStorage storage =
                 opened.isEmpty() ? null : new MeasuredStorage(opened.get().storage(), calls);
         long max = storage == null ? Long.MAX_VALUE : settings.get(Settings.TIER2_LAG_MIB) * MIB;
@@ -138,7 +144,7 @@ public final class LongTermStorage implements AutoCloseable {
                 address,
                 storage,
                 issuer,
-                calls,
+                calls, compression,
                 options,
                 budgets(Server.cacheBytes(settings), options),
                 new BacklogLimiter(max),
@@ -175,12 +181,12 @@ public final class LongTermStorage implements AutoCloseable {
         return URI.create(storage.getScheme() + "://" + authority + path + query);
     }
 
-    private static ChunkStorages.Opened open(URI address, Optional<LocalJournal> journal, Settings settings)
+    private static ChunkStorages.Opened open(URI address, StorageOptions options, Optional<LocalJournal> journal, Settings settings)
             throws IOException {
         try {
             return journal.isPresent() && isDirectory(address)
-                    ? journal.get().openStorage(ChunkStorages.directory(address), settings)
-                    : new ChunkStorages.Opened(ChunkStorages.open(address), Optional.empty());
+                    ? journal.get().openStorage(ChunkStorages.directory(address), options, settings)
+                    : new ChunkStorages.Opened(ChunkStorages.open(address, options), Optional.empty());
         } catch (StorageException e) {
             throw new StartException(
                     "cannot open the long-term storage (--" + Settings.TIER2.name() + "): " + e.getMessage(), e);
@@ -253,10 +259,10 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
-    public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self) {
+    public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self, BooleanSupplier mayEnableLabels) {
         partitions.put(partition, TierStatus.NEW);
         return new TierContext(
-                partition, storage, loop::execute, self, options, budgets, status -> partitions.put(partition, status));
+                partition, storage, loop::execute, self, options, budgets, mayEnableLabels, status -> partitions.put(partition, status));
     }
 
     /** Removes the status of a partition that this node no longer owns. */
@@ -316,6 +322,11 @@ public final class LongTermStorage implements AutoCloseable {
         return Map.copyOf(partitions);
     }
 
+    /** Returns the compression counters of the chunks that this process has written. */
+    public CompressionPolicy compression() {
+        return compression;
+    }
+
     /** Returns the cumulative call statistics. */
     public StorageCallMetrics calls() {
         return calls;
@@ -355,6 +366,12 @@ public final class LongTermStorage implements AutoCloseable {
         };
     }
 
+    /** Returns the data bytes per stored byte since startup, to two decimals, or null before the first write. */
+    private @Nullable Double compressionRatio() {
+        long stored = compression.outputBytes();
+        return stored == 0 ? null : Math.round(100.0 * compression.inputBytes() / stored) / 100.0;
+    }
+
     /** Returns the long-term storage section of {@code /health}. */
     public JsonObject report() {
         long waitingBytes = logBytes();
@@ -370,7 +387,8 @@ public final class LongTermStorage implements AutoCloseable {
                 .put(
                         "obsoleteBytes",
                         retained.map(RetainedFileManager::obsoleteBytes).orElse(0L))
-                .put("waitingBytes", waitingBytes)
+                .put("compressionRatio", compressionRatio())
+.put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))
                 .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes())
                 .put("writersWait", isThrottlingWriters())

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.server.storage.StorageCallMetrics.Operation;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
@@ -36,8 +37,8 @@ final class MeasuredStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
-        storage.put(chunk, bytes, executor, calls.measure(Operation.PUT, put));
+    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+        storage.put(chunk, bytes, labels, executor, calls.measure(Operation.PUT, put));
     }
 
     @Override
@@ -54,6 +55,11 @@ final class MeasuredStorage implements ChunkStorage {
     public void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read) {
         storage.read(chunk, offset, into, executor, calls.measure(Operation.READ, read));
     }
+
+    @Override
+    public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+storage.readLabels(chunk, executor, calls.measure(Operation.READ, labels));
+}
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -77,8 +83,8 @@ final class MeasuredStorage implements ChunkStorage {
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
-        storage.merge(target, sources, executor, calls.measure(Operation.MERGE, merged));
+    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+        storage.merge(target, sources, labels, executor, calls.measure(Operation.MERGE, merged));
     }
 
     @Override
@@ -103,8 +109,8 @@ final class MeasuredStorage implements ChunkStorage {
         }
 
         @Override
-        public void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
-            writer.write(offset, bytes, origin, calls.measure(Operation.WRITE, written));
+        public void write(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
+            writer.write(offset, bytes, origin, labels, calls.measure(Operation.WRITE, written));
         }
 
         @Override

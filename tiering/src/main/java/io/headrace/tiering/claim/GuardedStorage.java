@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.claim;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkPage;
@@ -62,9 +63,9 @@ public class GuardedStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> callback) {
+    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> callback) {
         if (permitsChange(Change.WRITE, chunk, executor, callback)) {
-            storage.put(chunk, bytes, executor, callback);
+            storage.put(chunk, bytes, labels, executor, callback);
         } else {
             bytes.release();
         }
@@ -81,6 +82,11 @@ public class GuardedStorage implements ChunkStorage {
     public void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> callback) {
         storage.read(chunk, offset, into, executor, callback);
     }
+
+    @Override
+    public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+storage.readLabels(chunk, executor, labels);
+}
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> callback) {
@@ -108,9 +114,9 @@ public class GuardedStorage implements ChunkStorage {
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> callback) {
+    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> callback) {
         if (permitsChange(Change.WRITE, target, executor, callback)) {
-            storage.merge(target, sources, executor, callback);
+            storage.merge(target, sources, labels, executor, callback);
         }
     }
 

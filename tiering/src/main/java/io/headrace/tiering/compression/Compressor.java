@@ -15,9 +15,14 @@ public final class Compressor {
     static final int MIN_BYTES = 1 << 10;
 
     static final int BACKOFF_FACTOR = 32;
+private static final int SAMPLE_BYTES = 32 << 10;
 
     private final CompressionPolicy policy;
     private long bytesToSkip;
+    private long bytesToNextSample;
+
+    /** The bytes that the policy has already permitted, so that it cannot revoke the choice made for a write. */
+    private int permittedBytes;
 
     public Compressor(CompressionPolicy policy) {
         this.policy = policy;
@@ -33,11 +38,36 @@ public final class Compressor {
         ByteBuf body = null;
         if (bytesToSkip > 0) {
             bytesToSkip -= length;
-        } else if (length >= MIN_BYTES && policy.permits(length)) {
+        } else if (length >= MIN_BYTES && (length <= permittedBytes || policy.permits(length))) {
             body = CompressedBody.encode(data, length - length / 8);
             bytesToSkip = body == null ? (long) BACKOFF_FACTOR * length : 0;
         }
-        policy.record(length, body == null ? length : body.readableBytes());
+        permittedBytes = Math.max(0, permittedBytes - length);
+policy.record(length, body == null ? length : body.readableBytes());
         return body;
+    }
+
+    /**
+     * Returns whether the start of the data shrinks by half and the policy permits compressing all of it. If so, the caller
+     * passes the data to {@link #compress} next, in any number of parts.
+     */
+    public boolean expectsToHalve(ByteBuf data) {
+        int length = data.readableBytes();
+        if (bytesToNextSample > 0) {
+            bytesToNextSample -= length;
+            return false;
+        }
+        if (length < SAMPLE_BYTES || !policy.permits(SAMPLE_BYTES)) {
+            return false;
+        }
+        ByteBuf sample = CompressedBody.encode(data.slice(data.readerIndex(), SAMPLE_BYTES), SAMPLE_BYTES / 2);
+        if (sample == null) {
+            bytesToNextSample = BACKOFF_FACTOR * SAMPLE_BYTES - length;
+            return false;
+        }
+        sample.release();
+        bytesToSkip = 0;
+        permittedBytes = policy.permits(length) ? length : 0;
+        return permittedBytes > 0;
     }
 }

@@ -19,14 +19,7 @@ final class BlockIndex {
     private long length;
     private long storedLength;
 
-    /** Creates the index for a chunk with one record per block. */
-    static BlockIndex regular(long length) {
-        BlockIndex index = new BlockIndex();
-        while (index.length < length) {
-            index.add(index.storedLength, index.length, (int) Math.min(BLOCK_BYTES, length - index.length));
-        }
-        return index;
-    }
+
 
     /** Creates an empty index for a scan that starts at the given record. */
     static BlockIndex startingAt(long position) {
@@ -41,8 +34,8 @@ final class BlockIndex {
     /** Decodes the contents record stored at the given position. Returns null if it is invalid. */
     static @Nullable Contents decode(RecordFormat format, ByteBuf record, long position) {
         boolean hasUsage = record.getByte(1) == RecordFormat.CONTENTS_WITH_USAGE;
-        RecordFormat.Header header = format.parse(contentsType(hasUsage), record, 0);
-        if (header == null || !header.matches(record, HEADER_BYTES)) {
+        RecordFormat.Header header = format.parse(record, 0);
+if (header == null || !header.isContents() || !header.matches(record, HEADER_BYTES)) {
             return null;
         }
         long blocks = -Math.floorDiv(-header.offset(), BLOCK_BYTES);
@@ -75,9 +68,9 @@ final class BlockIndex {
         return hasUsage ? RecordFormat.CONTENTS_WITH_USAGE : RecordFormat.CONTENTS;
     }
 
-    /** Adds the next record, whose body is its data. */
-    void add(long position, long offset, int bytes) {
-        add(position, bytes, offset, offset + bytes);
+    /** Accounts for the next record, which has no data. */
+    void skip(int bodyBytes) {
+        storedLength += HEADER_BYTES + bodyBytes;
     }
 
     /** Adds the next record. Preceding blocks without an intact record are indexed as empty. */

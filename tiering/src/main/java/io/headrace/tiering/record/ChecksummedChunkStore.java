@@ -1,6 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
+import io.headrace.tiering.ChunkLabel;
+import java.io.InterruptedIOException;
+import io.headrace.tiering.compression.CompressionPolicy;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ConcurrentHashMap;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.LogRanges;
@@ -25,48 +30,35 @@ public final class ChecksummedChunkStore {
     private static final int COPY_BYTES = 4 << 20;
 
     private final RawChunkStore raw;
+    private final CompressionPolicy compression;
+
+    /** The index loads in progress, by chunk name. */
+    private final Map<String, CountDownLatch> loads = new ConcurrentHashMap<>();
 
     /** LRU cache. Guarded by this. */
     private final Map<String, BlockIndex> indexes = new LinkedHashMap<>(16, 0.75f, true);
 
-    public ChecksummedChunkStore(RawChunkStore raw) {
-        this.raw = raw;
+    public ChecksummedChunkStore(RawChunkStore raw, CompressionPolicy compression) {
+this.raw = raw;
+this.compression = compression;
     }
 
     /** Creates a sealed chunk. The caller keeps ownership of the data. */
-    public void put(ChunkName chunk, ByteBuf data) throws IOException {
-        raw.references().requireSpace(data.readableBytes());
-        BlockIndex index = new BlockIndex();
-        ByteBuf records = encode(chunk, index, data, true, FileUsage.NONE);
-        try {
-            raw.put(chunk, records);
-        } finally {
-            records.release();
-        }
-        cache(chunk, index);
-    }
+    public void put(ChunkName chunk, ByteBuf data, List<ChunkLabel> labels) throws IOException {
+RecordWriter writer = newWriter(chunk);
+writer.setLabels(labels);
+writer.appendAndSeal(0, data);
+}
 
     /** Creates a chunk for appending. Its offsets and lengths exclude record headers. */
     public OpenChunk create(ChunkName chunk) throws IOException {
-        return new Writer(chunk, raw.create(chunk));
+        RecordWriter writer = newWriter(chunk);
+writer.create();
+return writer;
     }
 
-    /** Frames data as records without copying it, and adds them to the index. */
-    private static ByteBuf encode(
-            ChunkName chunk, BlockIndex index, ByteBuf data, boolean withContents, FileUsage usage) {
-        RecordFormat format = new RecordFormat(chunk);
-        CompositeByteBuf records = Unpooled.compositeBuffer(Integer.MAX_VALUE);
-        for (int position = data.readerIndex(); position < data.writerIndex(); ) {
-            int count = (int) Math.min(
-                    data.writerIndex() - position,
-                    RecordFormat.BLOCK_BYTES - index.length() % RecordFormat.BLOCK_BYTES);
-            ByteBuf body = data.slice(position, count);
-            records.addComponent(true, format.header(RecordFormat.BYTES, index.length(), body));
-            records.addComponent(true, body.retain());
-            index.add(index.storedLength(), index.length(), count);
-            position += count;
-        }
-        return withContents ? records.addComponent(true, index.encode(format, usage)) : records;
+    private RecordWriter newWriter(ChunkName chunk) {
+        return new RecordWriter(raw, chunk, compression, index -> cache(chunk, index));
     }
 
     /**
@@ -78,10 +70,15 @@ public final class ChecksummedChunkStore {
         RecordReader reader = new RecordReader(raw, chunk);
         long end = offset + into.writableBytes();
         BlockIndex index = cached(chunk);
-        if (index == null && !raw.traits().readableBeforeSeal() && end <= Integer.MAX_VALUE) {
-            // Objects are written whole, so their layout is predictable. This saves two requests per object.
-            index = BlockIndex.regular(end);
-        }
+if (index == null) {
+CountDownLatch own = new CountDownLatch(1);
+CountDownLatch other = loads.putIfAbsent(chunk.name(), own);
+if (other == null) {
+reader.read(loadFirst(chunk, reader, end, own), offset, into);
+return;
+}
+index = awaitIndex(chunk, other);
+}
         if (index != null) {
             try {
                 reader.read(index.length() >= end ? index : load(chunk, reader, index.copy(), end), offset, into);
@@ -94,18 +91,38 @@ public final class ChecksummedChunkStore {
                 }
             }
         }
-        reader.read(load(chunk, reader, new BlockIndex(), end), offset, into);
+        RecordReader fresh = new RecordReader(raw, chunk);
+fresh.read(load(chunk, fresh, new BlockIndex(), end), offset, into);
+    }
+
+    private BlockIndex loadFirst(ChunkName chunk, RecordReader reader, long length, CountDownLatch done) throws IOException {
+        try {
+            return load(chunk, reader, new BlockIndex(), length);
+        } finally {
+            loads.remove(chunk.name());
+            done.countDown();
+        }
+    }
+
+    /** Read-ahead starts several reads of a chunk at once, which share one request for its index. */
+    private @Nullable BlockIndex awaitIndex(ChunkName chunk, CountDownLatch load) throws InterruptedIOException {
+        try {
+            load.await();
+            return cached(chunk);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the index of chunk " + chunk.name());
+        }
     }
 
     private BlockIndex load(ChunkName chunk, RecordReader reader, BlockIndex scanned, long length) throws IOException {
-        long size = raw.length(chunk);
-        BlockIndex.Contents contents = reader.readContents(size);
+        BlockIndex.Contents contents = reader.readContents();
         if (contents != null) {
             cache(chunk, contents.index());
             return contents.index();
         }
         try {
-            reader.scan(scanned, length, size);
+            new RecordScanner(raw, chunk, reader.storedSize()).scan(scanned, length);
         } finally {
             // Cache partial progress, so that a scan that times out resumes on the next attempt.
             cache(chunk, scanned);
@@ -113,17 +130,20 @@ public final class ChecksummedChunkStore {
         return scanned;
     }
 
+    /** Implements {@link io.headrace.tiering.ChunkStorage#readLabels}. */
+    public List<ChunkLabel> readLabels(ChunkName chunk) throws IOException {
+        return new RecordScanner(raw, chunk, raw.length(chunk)).readLabels();
+    }
+
     /** Reads which retained files a chunk refers to, from its contents record or else from its intact records. */
     public FileUsage readUsage(ChunkName chunk) throws IOException {
         RecordReader reader = new RecordReader(raw, chunk);
-        long size = raw.length(chunk);
-        BlockIndex.Contents contents = reader.readContents(size);
+        BlockIndex.Contents contents = reader.readContents();
         if (contents != null) {
             return contents.usage();
         }
         FileUsage[] usage = {FileUsage.NONE};
-        reader.scan(
-                new BlockIndex(), size, () -> true, (ranges, position) -> usage[0] = usage[0].plus(ranges, position));
+        new RecordScanner(raw, chunk, reader.storedSize()).scan(new BlockIndex(), () -> true, (ranges, position) -> usage[0] = usage[0].plus(ranges, position));
         return usage[0];
     }
 
@@ -135,7 +155,7 @@ public final class ChecksummedChunkStore {
         List<RangeReference> found = new ArrayList<>();
         long[] missing = {usage.bytes(index)};
         BlockIndex start = BlockIndex.startingAt(usage.firstRecord(index));
-        new RecordReader(raw, chunk).scan(start, raw.length(chunk), () -> missing[0] > 0, (ranges, position) -> {
+        new RecordScanner(raw, chunk, raw.length(chunk)).scan(start, () -> missing[0] > 0, (ranges, position) -> {
             for (RangeReference range : ranges) {
                 if (range.file() == usage.file(index)) {
                     found.add(range);
@@ -151,20 +171,21 @@ public final class ChecksummedChunkStore {
      *
      * @throws StorageException ALREADY_EXISTS if an earlier attempt left an incomplete target
      */
-    public void merge(ChunkName target, List<ChunkSlice> sources) throws IOException {
+    public void merge(ChunkName target, List<ChunkSlice> sources, List<ChunkLabel> labels) throws IOException {
         long total = sources.stream().mapToLong(ChunkSlice::length).sum();
         if (isMerged(target, total)) {
             return;
         }
-        int size = (int) Math.min(total, Math.max(COPY_BYTES, raw.traits().minimumWriteBytes()));
+        RecordWriter writer = newWriter(target);
+writer.setLabels(labels);
+int size = (int) Math.min(total, COPY_BYTES);
         ByteBuf buffer = PooledByteBufAllocator.DEFAULT.directBuffer(size, size);
-        Writer writer = null;
+        
         try {
             for (ChunkSlice source : sources) {
                 for (long position = 0; position < source.length(); ) {
                     if (!buffer.isWritable()) {
-                        writer = writer != null ? writer : new Writer(target, raw.create(target));
-                        writer.append(writer.index.length(), buffer);
+                        writer.append(writer.length(), buffer);
                         buffer.clear();
                     }
                     int count = (int) Math.min(buffer.writableBytes(), source.length() - position);
@@ -176,24 +197,17 @@ public final class ChecksummedChunkStore {
                     position += count;
                 }
             }
-            if (writer == null) {
-                put(target, buffer);
-            } else {
-                writer.appendAndSeal(writer.index.length(), buffer);
-            }
+            writer.appendAndSeal(writer.length(), buffer);
         } finally {
             buffer.release();
-            if (writer != null) {
-                writer.close();
-            }
+            writer.close();
         }
     }
 
     /** Returns whether an earlier attempt completed the merge. */
     private boolean isMerged(ChunkName target, long total) throws IOException {
-        long size;
         try {
-            size = raw.length(target);
+raw.length(target);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.NOT_FOUND) {
                 return false;
@@ -202,7 +216,7 @@ public final class ChecksummedChunkStore {
         }
         // A file can look complete although its last sync failed. Only objects appear atomically and durably.
         BlockIndex.Contents contents =
-                raw.traits().readableBeforeSeal() ? null : new RecordReader(raw, target).readContents(size);
+                raw.traits().readableBeforeSeal() ? null : new RecordReader(raw, target).readContents();
         if (contents == null || contents.index().length() != total) {
             throw new StorageException(
                     StorageException.Kind.ALREADY_EXISTS,
@@ -223,108 +237,5 @@ public final class ChecksummedChunkStore {
         }
     }
 
-    private final class Writer implements OpenChunk, ReferenceStore.Appender {
-        private final ChunkName chunk;
-        private final OpenChunk stored;
-        private BlockIndex index = new BlockIndex();
-        private FileUsage usage = FileUsage.NONE;
-        private boolean acceptsMore = true;
 
-        Writer(ChunkName chunk, OpenChunk stored) {
-            this.chunk = chunk;
-            this.stored = stored;
-        }
-
-        @Override
-        public void append(long offset, ByteBuf data) throws IOException {
-            write(data, false);
-            acceptsMore = data.readableBytes() >= raw.traits().minimumWriteBytes();
-        }
-
-        @Override
-        public void append(long offset, ByteBuf data, LogRanges origin) throws IOException {
-            boolean fits =
-                    Math.max(length(), storedLength()) + data.readableBytes() <= RecordFormat.MAX_REFERENCED_BYTES;
-            if (!fits || !raw.references().write(this, data, origin)) {
-                append(offset, data);
-            }
-        }
-
-        @Override
-        public ChunkName name() {
-            return chunk;
-        }
-
-        @Override
-        public long length() {
-            return index.length();
-        }
-
-        @Override
-        public long storedLength() {
-            return index.storedLength();
-        }
-
-        @Override
-        public long appendReferences(List<RangeReference> ranges) throws IOException {
-            RecordFormat format = new RecordFormat(chunk);
-            BlockIndex next = index.copy();
-            ByteBuf records = PooledByteBufAllocator.DEFAULT.directBuffer();
-            try {
-                int first = 0;
-                for (int last = 0; last < ranges.size(); last++) {
-                    long end = ranges.get(last).end();
-                    if (end % RecordFormat.BLOCK_BYTES == 0 || last == ranges.size() - 1) {
-                        int body = records.writerIndex() + RecordFormat.HEADER_BYTES;
-                        format.encodeReferences(ranges.subList(first, last + 1), records);
-                        next.add(next.storedLength(), records.writerIndex() - body, next.length(), end);
-                        first = last + 1;
-                    }
-                }
-                stored.append(index.storedLength(), records);
-            } finally {
-                records.release();
-            }
-            usage = usage.plus(ranges, index.storedLength());
-            index = next;
-            cache(chunk, next);
-            return usage.totalBytes();
-        }
-
-        @Override
-        public void appendAndSeal(long offset, ByteBuf data) throws IOException {
-            write(data, true);
-        }
-
-        private void write(ByteBuf data, boolean seals) throws IOException {
-            raw.references().requireSpace(data.readableBytes());
-            BlockIndex next = index.copy();
-            ByteBuf records = encode(chunk, next, data, seals, usage);
-            try {
-                if (seals) {
-                    stored.appendAndSeal(index.storedLength(), records);
-                } else {
-                    stored.append(index.storedLength(), records);
-                }
-            } finally {
-                records.release();
-            }
-            index = next;
-            cache(chunk, next);
-        }
-
-        @Override
-        public void seal(long length) throws IOException {
-            if (acceptsMore) {
-                write(Unpooled.EMPTY_BUFFER, true);
-            } else {
-                stored.seal(index.storedLength());
-            }
-        }
-
-        @Override
-        public void close() {
-            stored.close();
-        }
-    }
 }

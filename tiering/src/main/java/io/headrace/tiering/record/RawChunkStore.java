@@ -26,5 +26,8 @@ public interface RawChunkStore {
     /** Fills the buffer. Reports corrupt or missing data as a {@code StorageException}. */
     void read(ChunkName chunk, long position, ByteBuf into);
 
+    /** Reads as many of the chunk's last bytes as fit in the buffer, and returns the chunk's stored size. */
+    long readTail(ChunkName chunk, ByteBuf into);
+
     long length(ChunkName chunk) throws IOException;
 }

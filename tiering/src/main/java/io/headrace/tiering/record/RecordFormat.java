@@ -1,6 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
+import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.compression.CompressedBody;
+import io.netty.buffer.ByteBufUtil;
+import java.util.Optional;
+import io.headrace.tiering.StorageException;
+import java.util.zip.DataFormatException;
 import io.headrace.tiering.ChunkName;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -19,6 +25,8 @@ final class RecordFormat {
     static final int CONTENTS = 2;
     static final int REFERENCES = 3;
     static final int CONTENTS_WITH_USAGE = 4;
+static final int COMPRESSED = 5;
+static final int LABEL = 6;
 
     /** References are used only below this chunk offset and file position, so that {@link FileUsage} fits 32 bits. */
     static final int MAX_REFERENCED_BYTES = 1 << 30;
@@ -33,6 +41,10 @@ final class RecordFormat {
         /** Returns the chunk offset after the data of a bytes record. */
         long end() {
             return offset + length;
+        }
+
+        boolean isContents() {
+            return type == CONTENTS || type == CONTENTS_WITH_USAGE;
         }
 
         /** Returns whether the buffer contains this record's intact body at the given index. */
@@ -56,31 +68,61 @@ final class RecordFormat {
     }
 
     /**
-     * Decodes the header at the given index. Returns null if it is corrupt or belongs to another chunk or record type.
+     * Decodes the header at the given index. Returns null if it is corrupt or belongs to another chunk.
+     *
+     * @throws StorageException BAD_REQUEST if the header is intact but has an unknown type
      */
     @Nullable
-    Header parse(int type, ByteBuf buffer, int index) {
-        if (buffer.getByte(index) != VERSION || buffer.getByte(index + 1) != type) {
+    Header parse(ByteBuf buffer, int index) {
+        if (buffer.getByte(index) != VERSION || buffer.getInt(index + CHECKED_BYTES) != headerChecksum(buffer, index)) {
             return null;
         }
+        int type = buffer.getUnsignedByte(index + 1);
         long offset = buffer.getLong(index + 2);
         int length = buffer.getInt(index + 10);
-        boolean valid = offset >= 0
-                && length > 0
-                && (type != BYTES || offset % BLOCK_BYTES + length <= BLOCK_BYTES)
-                && (type != REFERENCES || (length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES))
-                && buffer.getInt(index + CHECKED_BYTES) == headerChecksum(buffer, index);
-        return valid ? new Header(type, offset, length, buffer.getInt(index + 14)) : null;
+        boolean fits = switch (type) {
+            case BYTES, COMPRESSED -> length <= remainingInBlock(offset);
+            case REFERENCES -> length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES;
+            case LABEL -> length >= Integer.BYTES && length <= ChunkLabel.MAX_BYTES_PER_CHUNK;
+            case CONTENTS, CONTENTS_WITH_USAGE -> true;
+            default -> throw new StorageException(StorageException.Kind.BAD_REQUEST,
+                    "chunk " + new String(name, StandardCharsets.UTF_8) + " has a record of unknown type " + type
+                    + ", which a newer version of Headrace has written: upgrade this server");
+        };
+        return fits && offset >= 0 && length > 0 ? new Header(type, offset, length, buffer.getInt(index + 14)) : null;
     }
 
-    /** Decodes the header of a bytes or references record, like {@link #parse}. */
-    @Nullable
-    Header parseData(ByteBuf buffer, int index) {
-        return parse(buffer.getByte(index + 1) == REFERENCES ? REFERENCES : BYTES, buffer, index);
+    /** Returns the number of bytes from a chunk offset to the end of its block. */
+    static int remainingInBlock(long offset) {
+        return (int) (BLOCK_BYTES - offset % BLOCK_BYTES);
     }
 
-    /** Writes a references record for consecutive ranges within one block. */
-    void encodeReferences(List<RangeReference> ranges, ByteBuf target) {
+    /** Returns the data length of the compressed record whose body is at the given index, or 0 if it is corrupt. */
+    static int uncompressedLength(Header header, ByteBuf buffer, int index) {
+        try {
+            return header.matches(buffer, index)
+                    ? CompressedBody.dataLength(buffer.slice(index, header.length()), remainingInBlock(header.offset()))
+                    : 0;
+        } catch (DataFormatException e) {
+            return 0;
+        }
+    }
+
+    static ByteBuf encodeLabel(ChunkLabel label) {
+        return Unpooled.wrappedBuffer(new byte[Integer.BYTES + label.content().readableBytes()]).clear().writeInt(label.length()).writeBytes(label.content().slice());
+    }
+
+    /** Decodes the body of a label record. Returns empty if it is corrupt. */
+    static Optional<ChunkLabel> decodeLabel(Header header, ByteBuf body) {
+        if (!header.matches(body, 0) || body.getInt(0) < 1) {
+            return Optional.empty();
+        }
+        byte[] content = ByteBufUtil.getBytes(body, Integer.BYTES, header.length() - Integer.BYTES);
+        return Optional.of(new ChunkLabel(header.offset(), body.getInt(0), Unpooled.wrappedBuffer(content)));
+    }
+
+    /** Encodes the body of a references record for consecutive ranges within one block. */
+    static ByteBuf encodeReferences(List<RangeReference> ranges) {
         ByteBuf body =
                 Unpooled.wrappedBuffer(new byte[ranges.size() * RANGE_BYTES]).clear();
         for (RangeReference range : ranges) {
@@ -89,7 +131,7 @@ final class RecordFormat {
                     .writeInt(range.length())
                     .writeInt(range.checksum());
         }
-        target.writeBytes(header(REFERENCES, ranges.get(0).offset(), body)).writeBytes(body);
+        return body;
     }
 
     /** Decodes the body of a references record at the given index. Returns an empty list if it is corrupt. */

@@ -1,6 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
+import io.headrace.tiering.compression.CompressedBody;
+import io.headrace.tiering.ChunkLabel;
+import java.util.zip.DataFormatException;
+import java.io.IOException;
 import static io.headrace.tiering.record.RecordFormat.BLOCK_BYTES;
 import static io.headrace.tiering.record.RecordFormat.HEADER_BYTES;
 
@@ -17,29 +21,44 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Locates and verifies the records of one chunk. */
+/** Reads and verifies the data of one chunk. */
 final class RecordReader {
     /** Fits the contents record for chunks of up to almost 2 GiB. Larger chunks are scanned. */
     private static final int TAIL_BYTES = 64 << 10;
 
-    private static final int SCAN_BYTES = 256 << 10;
 
-    /** After a record of this size, a scan expects another large one and reads only its header. */
-    private static final int LARGE_RECORD_BYTES = 64 << 10;
 
-    /** Stored size of a block of one-byte records. A block that appears larger is followed by a corrupt region. */
-    private static final int MAX_STORED_BYTES = BLOCK_BYTES * (1 + HEADER_BYTES);
+
+
+    /** Stored size of a labeled block of one-byte records. A block that appears larger is followed by a corrupt region. */
+    private static final int MAX_STORED_BYTES = BLOCK_BYTES * (1 + HEADER_BYTES) + ChunkLabel.MAX_BYTES_PER_CHUNK;
 
     /**
      * The requested part of one block.
      *
      * @param stored the block's records, or only the header if the data is read in place
      */
-    private record Part(long offset, ByteBuf target, ByteBuf stored, boolean inPlace) {}
+    private record Part(long offset, ByteBuf target, ByteBuf stored, boolean inPlace) {
+        long end() {
+            return offset + target.capacity();
+        }
+
+        /** Copies the requested part of data that starts at the given chunk offset. */
+        void fill(long start, ByteBuf data) {
+            long from = Math.max(start, offset);
+            long to = Math.min(start + data.readableBytes(), end());
+            target.setBytes((int) (from - offset), data, (int) (from - start), (int) (to - from));
+        }
+    }
 
     private final RawChunkStore raw;
     private final ChunkName chunk;
     private final RecordFormat format;
+
+    /** The chunk's stored size and its last bytes, as {@link #readContents} found them. */
+    private long size;
+
+    private ByteBuf tail = Unpooled.EMPTY_BUFFER;
 
     RecordReader(RawChunkStore raw, ChunkName chunk) {
         this.raw = raw;
@@ -47,83 +66,34 @@ final class RecordReader {
         this.format = new RecordFormat(chunk);
     }
 
-    /** Reads the contents record of a chunk with the given stored size. Returns null if it is missing or corrupt. */
-    BlockIndex.@Nullable Contents readContents(long size) {
-        if (size < HEADER_BYTES + Integer.BYTES) {
+    /** Reads the contents record. Returns null if it is missing or corrupt. */
+    BlockIndex.@Nullable Contents readContents() throws IOException {
+        ByteBuf last = Unpooled.wrappedBuffer(new byte[TAIL_BYTES]).clear();
+        try {
+            size = raw.readTail(chunk, last);
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.CORRUPT) {
+                throw e;
+            }
+            size = raw.length(chunk);
             return null;
         }
-        int count = (int) Math.min(size, TAIL_BYTES);
-        ByteBuf tail;
-        try {
-            tail = fetch(size - count, count);
-        } catch (StorageException e) {
-            if (e.kind() == StorageException.Kind.CORRUPT) {
-                return null;
-            }
-            throw e;
-        }
-        int bytes = tail.getInt(count - Integer.BYTES);
-        return bytes <= HEADER_BYTES || bytes > count
-                ? null
-                : BlockIndex.decode(format, tail.slice(count - bytes, bytes), size - bytes);
+        tail = last;
+        int count = tail.readableBytes();
+        int bytes = count < Integer.BYTES ? 0 : tail.getInt(count - Integer.BYTES);
+        return bytes <= HEADER_BYTES || bytes > count ? null : BlockIndex.decode(format, tail.slice(count - bytes, bytes), size - bytes);
     }
 
-    /** Extends an index until it covers {@code length} bytes of data or all complete records. */
-    void scan(BlockIndex index, long length, long size) {
-        scan(index, size, () -> index.length() < length, (ranges, position) -> {});
+    /** Returns the stored size that {@link #readContents} found. */
+    long storedSize() {
+        return size;
     }
 
-    /**
-     * Extends an index while a condition holds and complete records remain.
-     *
-     * @param onReferences receives the ranges and the position of each intact references record
-     */
-    void scan(
-            BlockIndex index, long size, BooleanSupplier proceed, ObjLongConsumer<List<RangeReference>> onReferences) {
-        long position = index.storedLength();
-        long windowStart = position;
-        ByteBuf window = Unpooled.EMPTY_BUFFER;
-        boolean large = true;
-        while (proceed.getAsBoolean() && position + HEADER_BYTES < size) {
-            if (position + HEADER_BYTES > windowStart + window.capacity()) {
-                windowStart = position;
-                window = fetch(position, (int) Math.min(size - position, large ? HEADER_BYTES : SCAN_BYTES));
-            }
-            Header header = format.parseData(window, (int) (position - windowStart));
-            if (header == null
-                    || header.offset() < index.length()
-                    || header.offset() > position + RecordFormat.MAX_REFERENCED_BYTES
-                    || position + HEADER_BYTES + header.length() > size) {
-                large = false;
-                position++;
-                continue;
-            }
-            large = header.length() >= LARGE_RECORD_BYTES;
-            if (header.type() == RecordFormat.BYTES) {
-                index.add(position, header.offset(), header.length());
-            } else {
-                int body = (int) (position - windowStart) + HEADER_BYTES;
-                List<RangeReference> ranges = body + header.length() <= window.capacity()
-                        ? RecordFormat.decodeReferences(header, window, body)
-                        : RecordFormat.decodeReferences(header, fetch(position + HEADER_BYTES, header.length()), 0);
-                if (!ranges.isEmpty()) {
-                    index.add(
-                            position,
-                            header.length(),
-                            header.offset(),
-                            ranges.get(ranges.size() - 1).end());
-                    onReferences.accept(ranges, position);
-                }
-            }
-            position += HEADER_BYTES + header.length();
-        }
-    }
 
-    private ByteBuf fetch(long position, int count) {
-        ByteBuf bytes = Unpooled.wrappedBuffer(new byte[count]).clear();
-        raw.read(chunk, position, bytes);
-        return bytes;
-    }
+
+
+
+
 
     /** Fills a buffer with verified data. Its writer index moves only on success. */
     void read(BlockIndex index, long offset, ByteBuf into) {
@@ -146,16 +116,16 @@ final class RecordReader {
         while (last > first && index.start(last + 1) - position > MAX_STORED_BYTES) {
             last--;
         }
-        int size = (int) Math.min(MAX_STORED_BYTES, index.start(last + 1) - position);
+        int total = (int) Math.min(MAX_STORED_BYTES, index.start(last + 1) - position);
         CompositeByteBuf scattered = raw.supportsScatteringReads() ? Unpooled.compositeBuffer(Integer.MAX_VALUE) : null;
-        ByteBuf all = scattered != null ? scattered : allocate(size);
+        ByteBuf all = scattered != null ? scattered : allocate(total);
         try {
             List<Part> parts = new ArrayList<>();
             int done = 0;
             for (int block = first; block <= last; block++) {
                 long from = offset + done;
                 int count = (int) Math.min(into.capacity() - done, BLOCK_BYTES - from % BLOCK_BYTES);
-                int stored = (int) Math.min(size, index.start(block + 1) - index.start(block));
+                int stored = (int) Math.min(total, index.start(block + 1) - index.start(block));
                 ByteBuf target = into.slice(done, count);
                 parts.add(
                         scattered != null
@@ -164,9 +134,9 @@ final class RecordReader {
                                         from, target, all.slice((int) (index.start(block) - position), stored), false));
                 done += count;
             }
-            if (size > 0) {
-                raw.read(chunk, position, all.clear());
-            }
+            if (total > 0) {
+fetch(position, all.clear());
+}
             List<RangeReference> referenced = new ArrayList<>();
             parts.forEach(part -> verify(part, index, referenced));
             if (!referenced.isEmpty()) {
@@ -192,22 +162,32 @@ final class RecordReader {
         return new Part(offset, target, stored, inPlace);
     }
 
+    /** Reads stored bytes. The tail includes all of a small chunk, which thus needs no second request. */
+    private void fetch(long position, ByteBuf into) {
+        long tailStart = size - tail.readableBytes();
+        if (position >= tailStart && position + into.writableBytes() <= size) {
+            into.writeBytes(tail, (int) (position - tailStart), into.writableBytes());
+        } else {
+            raw.read(chunk, position, into);
+        }
+    }
+
     private static ByteBuf allocate(int bytes) {
         return PooledByteBufAllocator.DEFAULT.directBuffer(bytes, bytes).writerIndex(bytes);
     }
 
-    /** Fills a part from its bytes records, and collects the ranges that hold the rest of it. */
+    /** Fills a part from its records, and collects the referenced ranges that hold the rest of it. */
     private void verify(Part part, BlockIndex index, List<RangeReference> referenced) {
         if (!part.inPlace) {
             verifyAndCopy(part, index, referenced);
             return;
         }
-        Header header = format.parse(RecordFormat.BYTES, part.stored, 0);
-        if (header == null
+        Header header = format.parse(part.stored, 0);
+if (header == null || header.type() != RecordFormat.BYTES
                 || header.offset() != part.offset
                 || header.length() != part.target.capacity()
                 || !header.matches(part.target, 0)) {
-            // A block with references can have the stored size of a single bytes record by coincidence.
+            // A block with other records can have the stored size of a single bytes record by coincidence.
             ByteBuf stored = Unpooled.wrappedBuffer(new byte[HEADER_BYTES + part.target.capacity()])
                     .setBytes(0, part.stored, 0, HEADER_BYTES)
                     .setBytes(HEADER_BYTES, part.target, 0, part.target.capacity());
@@ -218,44 +198,77 @@ final class RecordReader {
     private void verifyAndCopy(Part part, BlockIndex index, List<RangeReference> referenced) {
         long blockStart = part.offset - part.offset % BLOCK_BYTES;
         long blockEnd = Math.min(blockStart + BLOCK_BYTES, index.length());
-        long end = part.offset + part.target.capacity();
+        
         long located = blockStart;
         int position = 0;
-        while (located < end) {
+        while (located < part.end()) {
             if (position + HEADER_BYTES > part.stored.capacity()) {
                 throw corrupt(located, blockEnd);
             }
-            Header header = format.parseData(part.stored, position);
-            if (header == null || header.offset() < located || header.offset() >= blockEnd) {
+            Header header = format.parse(part.stored, position);
+if (header != null && header.type() == RecordFormat.LABEL) {
+position += HEADER_BYTES + header.length();
+continue;
+}
+if (header == null || header.isContents() || header.offset() < located || header.offset() >= blockEnd) {
                 position++;
                 continue;
             }
-            long next = Math.max(located, part.offset);
-            if (header.offset() > next) {
+            if (header.offset() > Math.max(located, part.offset)) {
                 throw corrupt(located, header.offset());
             }
             position += HEADER_BYTES;
-            if (header.type() == RecordFormat.REFERENCES) {
-                // A corrupt body yields no ranges, which leaves a gap before the next record.
-                for (RangeReference range : RecordFormat.decodeReferences(header, part.stored, position)) {
-                    if (range.end() > next && range.offset() < end) {
-                        referenced.add(range);
-                    }
-                    located = range.end();
-                }
-                position += header.length();
-                continue;
-            }
-            if (header.end() > next) {
-                if (!header.matches(part.stored, position)) {
-                    throw corrupt(header.offset(), header.end());
-                }
-                part.target.setBytes(
-                        (int) (next - part.offset), part.stored, position + (int) (next - header.offset()), (int)
-                                (Math.min(end, header.end()) - next));
-            }
+            // A corrupt body that states the data length yields no data, which leaves a gap before the next record.
+            located = switch (header.type()) {
+                case RecordFormat.REFERENCES -> collectReferences(part, header, position, referenced);
+                case RecordFormat.COMPRESSED -> decompress(part, header, position);
+                default -> copy(part, header, position);
+            };
             position += header.length();
-            located = header.end();
+        }
+    }
+
+    /** Returns the offset after the record's data, as do the next two methods. */
+    private static long collectReferences(Part part, Header header, int body, List<RangeReference> referenced) {
+        long end = header.offset();
+        for (RangeReference range : RecordFormat.decodeReferences(header, part.stored, body)) {
+            if (range.end() > part.offset && range.offset() < part.end()) {
+                referenced.add(range);
+            }
+            end = range.end();
+        }
+        return end;
+    }
+
+    private long copy(Part part, Header header, int body) {
+        if (header.end() > part.offset) {
+            if (!header.matches(part.stored, body)) {
+                throw corrupt(header.offset(), header.end());
+            }
+            part.fill(header.offset(), part.stored.slice(body, header.length()));
+        }
+        return header.end();
+    }
+
+    private long decompress(Part part, Header header, int body) {
+        int length = RecordFormat.uncompressedLength(header, part.stored, body);
+        long end = header.offset() + length;
+        if (length == 0 || end <= part.offset) {
+            return end;
+        }
+        boolean isWhole = header.offset() >= part.offset && end <= part.end();
+        ByteBuf data = isWhole ? part.target.slice((int) (header.offset() - part.offset), length).retain() : allocate(length);
+        try {
+            CompressedBody.decode(part.stored.slice(body, header.length()), data.clear());
+            if (!isWhole) {
+                part.fill(header.offset(), data);
+            }
+            return end;
+        } catch (DataFormatException e) {
+            throw StorageException.corruptRange(
+                    "chunk " + chunk.name() + " has a corrupt compressed record: " + e.getMessage(), header.offset(), end);
+        } finally {
+            data.release();
         }
     }
 

@@ -36,12 +36,10 @@ public interface ReferenceStore {
         return false;
     }
 
-    /**
-     * Checks that data may be copied to the disk that this store shares with the journal.
-     *
-     * @throws StorageException FULL if the journal needs the remaining space
-     */
-    default void requireSpace(int bytes) {}
+    /** Returns whether data may be copied to the disk that this store shares with the journal, which has priority. */
+    default boolean hasSpace(int bytes) {
+        return true;
+    }
 
     /** The end of an open chunk. */
     interface Appender {

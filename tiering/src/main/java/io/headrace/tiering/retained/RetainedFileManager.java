@@ -140,12 +140,8 @@ public final class RetainedFileManager implements ReferenceStore, AutoCloseable 
     }
 
     @Override
-    public void requireSpace(int bytes) {
-        if (bytes > 0 && options.space().get().usableBytes() < bytes) {
-            throw new StorageException(
-                    StorageException.Kind.FULL,
-                    "no space left to copy " + bytes + " bytes to long-term storage; add disk space or delete streams");
-        }
+    public boolean hasSpace(int bytes) {
+        return options.space().get().usableBytes() >= bytes;
     }
 
     /** Deletes a chunk's data file and marker, then the chunk, and then releases its references. Blocks. */

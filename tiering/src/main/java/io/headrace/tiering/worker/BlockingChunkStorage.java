@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkName;
@@ -43,9 +44,12 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     /** Maximum memory that a merge may use. Larger merges must proceed incrementally. */
     private static final int MAX_MERGE_BYTES = 16 << 20;
 
+    /** The deadline allows for a chunk of the default rollover size. */
+    private static final OperationWeight LABEL_SCAN_WEIGHT = new OperationWeight(ChunkLabel.MAX_BYTES_PER_CHUNK, 128 << 20);
+
     private final String storage;
     private final StorageOperationScheduler operations;
-    private final ChecksummedChunkStore records = new ChecksummedChunkStore(new RawStoreAdapter());
+    private final ChecksummedChunkStore records;
     private final Set<OpenChunkHandle> handles = ConcurrentHashMap.newKeySet();
 
     /**
@@ -59,6 +63,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     BlockingChunkStorage(String storage, StorageOptions options, DeadlineTimer timer) {
         this.storage = storage;
+this.records = new ChecksummedChunkStore(new RawStoreAdapter(), options.compression());
         this.operations = new StorageOperationScheduler(storage, options, timer);
     }
 
@@ -70,6 +75,17 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     /** Fills the writable bytes of a buffer. */
     protected abstract void read(ChunkName chunk, long offset, ByteBuf into) throws IOException;
+
+    /** See {@link RawChunkStore#readTail}. A backend overrides this if it needs only one request. */
+    protected long readTail(ChunkName chunk, ByteBuf into) throws IOException {
+        long size = length(chunk);
+        int count = (int) Math.min(size, into.writableBytes());
+        if (count > 0) {
+            read(chunk, size - count, into.slice(into.writerIndex(), count).clear());
+            into.writerIndex(into.writerIndex() + count);
+        }
+        return size;
+    }
 
     /** Returns the chunk length. Fails with NOT_FOUND only if the chunk definitely does not exist. */
     protected abstract long length(ChunkName chunk) throws IOException;
@@ -147,7 +163,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public final void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
+    public final void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         submit(
                 "writing chunk " + chunk,
                 OperationWeight.of(bytes.readableBytes()),
@@ -156,7 +172,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 () -> {
                     ChunkName name = ChunkName.of(chunk);
                     if (name.hasChecksums()) {
-                        records.put(name, bytes);
+                        records.put(name, bytes, labels);
                     } else {
                         put(name, bytes);
                     }
@@ -210,6 +226,11 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     }
 
     @Override
+    public final void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+submit("reading the labels of chunk " + chunk, LABEL_SCAN_WEIGHT, executor, labels, () -> records.readLabels(ChunkName.of(chunk)), found -> {}, () -> {});
+}
+
+    @Override
     public final void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
         submit("reading the length of chunk " + chunk, executor, length, () -> length(ChunkName.of(chunk)));
     }
@@ -239,7 +260,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public final void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
+    public final void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
         long total = sources.stream().mapToLong(ChunkSlice::length).sum();
         submit(
                 "merging " + sources.size() + " chunks into " + target,
@@ -247,14 +268,14 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
                 executor,
                 merged,
                 () -> {
-                    merge(target, List.copyOf(sources));
+                    merge(target, List.copyOf(sources), labels);
                     return total;
                 },
                 length -> {},
                 () -> {});
     }
 
-    private void merge(String target, List<ChunkSlice> sources) throws IOException {
+    private void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels) throws IOException {
         ChunkName into = ChunkName.of(target);
         Set<ChunkSlice> seen = new HashSet<>();
         for (ChunkSlice source : sources) {
@@ -276,7 +297,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         if (sources.isEmpty()) {
             throw badRequest("merge into " + target + " requires at least one source chunk");
         }
-        records.merge(into, sources);
+        records.merge(into, sources, labels);
     }
 
     @Override
@@ -359,6 +380,15 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
         public void read(ChunkName chunk, long position, ByteBuf into) {
             try {
                 BlockingChunkStorage.this.read(chunk, position, into);
+            } catch (IOException e) {
+                throw translateException("reading chunk " + chunk.name(), e);
+            }
+        }
+
+        @Override
+        public long readTail(ChunkName chunk, ByteBuf into) {
+            try {
+                return BlockingChunkStorage.this.readTail(chunk, into);
             } catch (IOException e) {
                 throw translateException("reading chunk " + chunk.name(), e);
             }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.tiering.ChunkLabel;
+import java.util.List;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkWriter;
@@ -49,8 +51,8 @@ final class BlockingWriter implements ChunkWriter {
     }
 
     @Override
-    public void write(long offset, ByteBuf bytes, LogRanges origin, Callback<Long> written) {
-        submitWrite(offset, bytes, open -> open.append(offset, bytes, origin), written);
+    public void write(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
+        submitWrite(offset, bytes, open -> open.append(offset, bytes, origin, labels), written);
     }
 
     private void submitWrite(long offset, ByteBuf bytes, OpenChunkHandle.ChunkAction append, Callback<Long> written) {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
+import io.headrace.tiering.ChunkLabel;
+import java.util.List;
 import io.headrace.tiering.LogRanges;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -17,8 +19,8 @@ public interface OpenChunk {
      */
     void append(long offset, ByteBuf bytes) throws IOException;
 
-    /** Appends and syncs bytes, or references to their location in the log. */
-    default void append(long offset, ByteBuf bytes, LogRanges origin) throws IOException {
+    /** Appends and syncs labels together with their bytes, or with references to the bytes in the log. */
+    default void append(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels) throws IOException {
         append(offset, bytes);
     }
 

@@ -27,8 +27,8 @@ class ReferenceRecordTest {
 
     @Test
     void encodesAndDecodesReferencesVector() {
-        ByteBuf record = Unpooled.wrappedBuffer(new byte[100]).clear();
-        format.encodeReferences(ranges, record);
+        ByteBuf body = RecordFormat.encodeReferences(ranges);
+ByteBuf record = Unpooled.copiedBuffer(format.header(RecordFormat.REFERENCES, 0, body), body);
 
         assertThat(ByteBufUtil.hexDump(record)).isEqualTo(REFERENCES);
         assertThat(decodeReferences(bytes(REFERENCES))).isEqualTo(ranges);
@@ -93,7 +93,7 @@ class ReferenceRecordTest {
     }
 
     private List<RangeReference> decodeReferences(ByteBuf record) {
-        RecordFormat.Header header = format.parseData(record, 0);
+        RecordFormat.Header header = format.parse(record, 0);
         return header == null ? List.of() : RecordFormat.decodeReferences(header, record, RecordFormat.HEADER_BYTES);
     }
 

@@ -1,6 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.retained;
 
+import io.headrace.tiering.SeededBytes;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.ChunkLabel;
+import io.netty.buffer.Unpooled;
+import io.headrace.tiering.TestChunkClient;
+import java.util.List;
+import io.headrace.tiering.Callback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -120,5 +127,25 @@ class ReferenceWriterTest extends RetainedStorageFixture {
         clean();
         assertThat(list("chunks")).isEmpty();
         assertThat(list("files")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void refersToJournalOnlyIfDataIsIncompressible(boolean isCompressible) throws IOException {
+        int size = 600_000;
+        byte[] data = isCompressible ? SeededBytes.compressible(1, size) : SeededBytes.of(1, size);
+        List<ChunkLabel> labels = List.of(TestChunkClient.label(0, size));
+        LogRanges origin = new LogRanges("p");
+        journal.append(0, data, origin);
+        ChunkWriter writer = create("p/labeled.rec");
+
+        await((Callback<Long> written) -> writer.write(0, Unpooled.wrappedBuffer(data), origin, labels, written));
+
+        assertThat(new RetainedDirectory(root).hasFiles()).isEqualTo(!isCompressible);
+        assertThat(Files.size(root.resolve(writer.chunk()))).isLessThan(size / 3);
+        restart();
+        SyncChunkClient client = new SyncChunkClient(opened.storage());
+        assertThat(client.read(writer.chunk(), 0, size)).isEqualTo(data);
+        assertThat(client.readLabels(writer.chunk())).isEqualTo(labels);
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.retained;
 
+import io.headrace.tiering.StorageOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.tiering.Callback;
@@ -57,7 +58,7 @@ abstract class RetainedStorageFixture {
 
     ChunkStorages.Opened open(int minWriteBytes, int minRangeBytes, long heapBytes) {
         return ChunkStorages.openShared(
-                root,
+                root, StorageOptions.DEFAULTS,
                 DiskPacer.NONE,
                 journal,
                 new RetainedFileOptions(minWriteBytes, minRangeBytes, 0, heapBytes, () -> space));
@@ -100,7 +101,7 @@ abstract class RetainedStorageFixture {
 
     static void flush(ChunkWriter writer, int length, LogRanges origin) {
         ByteBuf bytes = Unpooled.wrappedBuffer(data(writer.chunk(), writer.length(), length));
-        await((Callback<Long> callback) -> writer.write(writer.length(), bytes, origin, callback));
+        await((Callback<Long> callback) -> writer.write(writer.length(), bytes, origin, List.of(), callback));
     }
 
     static void copy(ChunkWriter writer, int length) {
@@ -164,7 +165,7 @@ abstract class RetainedStorageFixture {
         return flipped;
     }
 
-    private static <T> T await(Consumer<Callback<T>> request) {
+    static <T> T await(Consumer<Callback<T>> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         request.accept(Callback.of(result::complete, result::completeExceptionally));
         return TestChunkClient.await(result);

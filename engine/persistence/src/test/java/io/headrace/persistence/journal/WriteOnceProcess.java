@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
+import io.headrace.tiering.StorageOptions;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,8 +53,7 @@ final class WriteOnceProcess implements AutoCloseable {
                 new JournalOptions(root.resolve("journal"), FILE_BYTES, (long) budgetFiles * FILE_BYTES),
                 reason -> hasHalted.set(true));
         ChunkStorages.Opened opened = ChunkStorages.openShared(
-                root.resolve("tier2"),
-                DiskPacer.NONE,
+                root.resolve("tier2"), StorageOptions.DEFAULTS, DiskPacer.NONE,
                 journal.sharing(),
                 new RetainedFileOptions(
                         1_024, 256, 0, Long.MAX_VALUE, () -> new Space(isShortOfSpace, Long.MAX_VALUE)));
@@ -107,7 +107,7 @@ final class WriteOnceProcess implements AutoCloseable {
 
     void write(ChunkWriter writer, byte[] data, LogRanges origin) {
         await((Callback<Long> callback) ->
-                writer.write(writer.length(), Unpooled.wrappedBuffer(data), origin, callback));
+                writer.write(writer.length(), Unpooled.wrappedBuffer(data), origin, List.of(), callback));
     }
 
     void seal(ChunkWriter writer) {
@@ -115,7 +115,7 @@ final class WriteOnceProcess implements AutoCloseable {
     }
 
     void merge(String target, List<ChunkSlice> sources) {
-        await((Callback<Long> callback) -> storage.merge(target, sources, Runnable::run, callback));
+        await((Callback<Long> callback) -> storage.merge(target, sources, List.of(), Runnable::run, callback));
     }
 
     byte[] readChunk(String chunk, int length) {

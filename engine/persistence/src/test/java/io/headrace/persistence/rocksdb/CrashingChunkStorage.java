@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkPage;
@@ -114,8 +115,8 @@ final class CrashingChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, CallbackExecutor executor, Callback<Done> put) {
-        run(bytes, put, callback -> storage.put(chunk, bytes, executor, callback));
+    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+        run(bytes, put, callback -> storage.put(chunk, bytes, labels, executor, callback));
     }
 
     @Override
@@ -132,6 +133,11 @@ final class CrashingChunkStorage implements ChunkStorage {
     public void read(String chunk, long offset, ByteBuf into, CallbackExecutor executor, Callback<ByteBuf> read) {
         run(read, callback -> storage.read(chunk, offset, into, executor, callback));
     }
+
+    @Override
+    public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
+throw new UnsupportedOperationException("only a rebuild reads labels");
+}
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -159,7 +165,7 @@ final class CrashingChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
         throw new UnsupportedOperationException("checkpoints are not merged");
     }
 

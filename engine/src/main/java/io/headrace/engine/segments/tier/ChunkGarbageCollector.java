@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.segments.ChunkId;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.log.Epochs;
 import io.headrace.engine.partition.Turn;
@@ -190,20 +191,18 @@ public final class ChunkGarbageCollector {
     }
 
     private void onPageListed(ChunkPage page, long now) {
-        Map<String, ParsedName> candidates = new LinkedHashMap<>();
+        Map<String, ChunkId> candidates = new LinkedHashMap<>();
         String prefix = access.prefix();
         for (ChunkInfo info : page.chunks()) {
-            ParsedName parsed = parseName(prefix, info.chunk());
-            if (parsed != null && Epochs.mayCollect(access.epoch(), parsed.epoch)) {
-                candidates.put(info.chunk(), parsed);
-            }
+            ChunkId.parse(info.chunk().startsWith(prefix) ? info.chunk().substring(prefix.length()) : "")
+.filter(id -> Epochs.mayCollect(access.epoch(), id.epoch())).ifPresent(id -> candidates.put(info.chunk(), id));
         }
         chunks.rows()
                 .requireLoaded(
-                        candidates.values().stream().map(ParsedName::number).toList());
+                        candidates.values().stream().map(ChunkId::number).toList());
         listing = false;
         candidates.forEach((name, parsed) -> {
-            if (!chunks.contains(parsed.number, parsed.epoch)) {
+            if (!chunks.contains(parsed.number(), parsed.epoch())) {
                 orphans.add(name);
             }
         });
@@ -214,27 +213,7 @@ public final class ChunkGarbageCollector {
         }
     }
 
-    /** The components of a chunk name. */
-    private record ParsedName(long number, long epoch) {}
 
-    /**
-     * Parses a chunk name. Returns null if the name does not follow this partition's scheme; such files must not be
-     * deleted.
-     */
-    private static @Nullable ParsedName parseName(String prefix, String name) {
-        String fileName = name.startsWith(prefix) ? name.substring(prefix.length()) : "";
-        if (fileName.endsWith(ChunkName.CHECKSUM_SUFFIX)) {
-            fileName = fileName.substring(0, fileName.length() - ChunkName.CHECKSUM_SUFFIX.length());
-        }
-        int hyphen = fileName.indexOf('-');
-        if (hyphen < 0) {
-            return null;
-        }
-        try {
-            return new ParsedName(
-                    Long.parseLong(fileName.substring(0, hyphen)), Long.parseLong(fileName.substring(hyphen + 1)));
-        } catch (NumberFormatException e) {
-            return null;
-        }
-    }
+
+
 }

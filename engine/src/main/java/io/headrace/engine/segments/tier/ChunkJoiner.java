@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.tiering.ChunkLabel;
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -122,7 +124,7 @@ final class ChunkJoiner {
         if (!state.chunks().joins().isEmpty()) {
             ChunkJoin join = state.chunks().joins().iterator().next();
             if (join.startFrame() <= turn.committedFrame() && isLoaded(join)) {
-                schedule(turn, later -> join(join));
+                schedule(turn, later -> join(join, later.committedFrame()));
             }
             return;
         }
@@ -300,14 +302,14 @@ final class ChunkJoiner {
         }
     }
 
-    private void join(ChunkJoin join) {
+    private void join(ChunkJoin join, long committedFrame) {
         state.chunks()
                 .rows()
                 .requireLoaded(join.sources().stream().map(Source::chunk).toList());
         boolean isFirstAttempt = join.epoch() == access.epoch() && join.number() != lastAttemptedJoin;
         lastAttemptedJoin = join.number();
         access.merge(
-                join,
+                join, labels(join, committedFrame),
                 (length, turn) -> {
                     busy = false;
                     backoff.reset();
@@ -339,6 +341,13 @@ final class ChunkJoiner {
                                 failure.getMessage());
                     }
                 });
+    }
+
+    /** The next owner may adopt the target, so the log must already exclude owners that cannot read it. */
+    private List<ChunkLabel> labels(ChunkJoin join, long committedFrame) {
+        Segment segment = state.findCached(join.segment());
+        return segment != null && state.chunks().hasLabels() && state.chunks().labelsFrame() <= committedFrame
+                ? SegmentLabelBuilder.forJoin(segment, join, committedFrame) : List.of();
     }
 
     private void reportAbandoned(StorageException failure) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -135,7 +136,7 @@ final class ChunkRewriter {
             waiting = this::checkChunk;
         } else {
             liveBytes.pollFirstEntry();
-            copy(segment, chunk);
+            copy(segment, chunk, turn.committedFrame());
         }
     }
 
@@ -146,7 +147,7 @@ final class ChunkRewriter {
         return extents != null && extents.hasChunk(chunk.number()) ? segment : null;
     }
 
-    private void copy(Segment segment, Chunk source) {
+    private void copy(Segment segment, Chunk source, long committedFrame) {
         ExtentList extents = Objects.requireNonNull(segment.extents());
         String name = access.name(source);
         List<ChunkSlice> slices = new ArrayList<>();
@@ -162,7 +163,7 @@ final class ChunkRewriter {
         long target = access.nextNumber();
         access.copy(
                 target,
-                slices,
+                slices, state.chunks().hasLabels() ? SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame) : List.of(),
                 (length, turn) -> schedule(later -> onCopied(source, target, Math.toIntExact(length), later), turn),
                 (failure, turn) -> {
                     new TierRecord.ChunkAbandoned(target, access.epoch()).logTo(turn);

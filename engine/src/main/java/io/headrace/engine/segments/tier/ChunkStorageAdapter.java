@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -136,13 +137,13 @@ final class ChunkStorageAdapter {
     void write(
             ChunkWriter writer,
             ByteBuf data,
-            LogRanges origin,
+            LogRanges origin, List<ChunkLabel> labels,
             SuccessHandler<Long> onSuccess,
             FailureHandler onFailure) {
         writer.write(
                 writer.length(),
                 data,
-                origin,
+                origin, labels,
                 completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
@@ -150,11 +151,11 @@ final class ChunkStorageAdapter {
         writer.seal(completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
-    void put(long chunk, ByteBuf data, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
+    void put(long chunk, ByteBuf data, List<ChunkLabel> labels, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
         storage()
                 .put(
                         name(chunk, epoch),
-                        data,
+                        data, labels,
                         tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
@@ -200,25 +201,23 @@ final class ChunkStorageAdapter {
     }
 
     /** Joins chunks. The source chunks' rows must be in memory. */
-    void merge(ChunkJoin target, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+    void merge(ChunkJoin target, List<ChunkLabel> labels, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
         List<ChunkSlice> slices = target.sources().stream()
                 .map(source -> new ChunkSlice(name(source.chunk(), epochOf(source.chunk())), source.length()))
                 .toList();
         storage()
                 .merge(
                         name(target.number(), target.epoch()),
-                        slices,
-                        tier.loop(),
+                        slices, labels, tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     /** Copies ranges of complete chunks to a new chunk of this owner. */
-    void copy(long target, List<ChunkSlice> slices, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+    void copy(long target, List<ChunkSlice> slices, List<ChunkLabel> labels, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
         storage()
                 .merge(
                         name(target, epoch),
-                        slices,
-                        tier.loop(),
+                        slices, labels, tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.Segment;
@@ -25,12 +26,14 @@ final class FlushBatch {
 
     private final ByteBufAllocator allocator;
     private final LogRanges origin;
+private final SegmentLabelBuilder label;
     private final long from;
     private long to;
     private @Nullable ByteBuf bytes;
 
     /** @param from the segment offset at which the batch starts */
-    FlushBatch(ByteBufAllocator allocator, String partition, long from) {
+    FlushBatch(ByteBufAllocator allocator, String partition, Segment segment, long from) {
+this.label = new SegmentLabelBuilder(segment, from);
         this.origin = new LogRanges(partition);
         this.allocator = allocator;
         this.from = from;
@@ -51,7 +54,11 @@ final class FlushBatch {
         return origin;
     }
 
-    long size() {
+    SegmentLabelBuilder label() {
+return label;
+}
+
+long size() {
         return to - from;
     }
 
@@ -71,14 +78,15 @@ final class FlushBatch {
             BufferGatherer gatherer,
             Turn<SegmentCommand, SegmentReply> turn) {
         gatherer.reset();
-        int current = index;
+        long settledLength = segment.settledLength(turn.committedFrame());
+int current = index;
         long currentFrame = -1;
         long frameBytes = 0;
         ByteBuf frame = null;
         for (; current < extents.count() && !extents.isInChunk(current) && !gatherer.isFull(); current++) {
             long number = extents.frame(current);
             long end = extents.end(current, segment.length());
-            if (number > turn.committedFrame() || (end - from > limit && end - extents.offset(current) < end - from)) {
+            if (number > turn.committedFrame() || end > settledLength || label.isFull() || (end - from > limit && end - extents.offset(current) < end - from)) {
                 break;
             }
             if (number != currentFrame) {
@@ -92,12 +100,14 @@ final class FlushBatch {
             }
             gatherer.add(frame, extents.position(current), length);
             origin.add(number, extents.position(current), length);
+label.addExtent(frame, extents.position(current), length, end);
         }
         if (!gatherer.isEmpty()) {
             if (gatherer.total() < MIN_SLICE_BYTES || shouldCopy(gatherer, frameBytes)) {
                 gatherer.forceCopy();
             }
             to += gatherer.total();
+label.extendTo(to, settledLength);
             try {
                 append(gatherer.build());
             } catch (OutOfMemoryError e) {

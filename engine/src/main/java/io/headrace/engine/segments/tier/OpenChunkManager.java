@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import io.headrace.tiering.ChunkLabel;
+import java.util.List;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -40,6 +42,7 @@ final class OpenChunkManager {
         private boolean recorded;
 
         private boolean sealsAfterWrite;
+private int labelBytes;
 
         private OpenChunk(long number, ChunkWriter writer, long now) {
             this.number = number;
@@ -172,33 +175,30 @@ final class OpenChunkManager {
                 });
     }
 
-    /**
-     * Writes data to the segment's open chunk, or to a new complete chunk if none is open.
-     *
-     * @param from the segment offset of the data
-     * @param data the bytes to write; ownership passes to the storage, which releases them
-     * @param origin the location of the data in the log
-     */
-    void write(FlushPipeline pipeline, long from, ByteBuf data, LogRanges origin) {
+    /** Writes a batch to the segment's open chunk, or to a new complete chunk if none is open. Takes the batch's data. */
+    void write(FlushPipeline pipeline, FlushBatch batch) {
         if (pipeline.chunk == null) {
-            put(pipeline, from, data);
+            put(pipeline, batch);
         } else {
-            append(pipeline, pipeline.chunk, from, data, origin);
+            append(pipeline, pipeline.chunk, batch);
         }
     }
 
-    private void append(FlushPipeline pipeline, OpenChunk chunk, long from, ByteBuf data, LogRanges origin) {
-        long to = from + data.readableBytes();
-        int offset = (int) chunk.writer.length();
-        access.write(
-                chunk.writer,
-                data,
-                origin,
+    private List<ChunkLabel> labels(FlushBatch batch, int chunkOffset, boolean isFirst) {
+        return state.chunks().hasLabels() ? List.of(batch.label().build(chunkOffset, isFirst)) : List.of();
+    }
+
+    private void append(FlushPipeline pipeline, OpenChunk chunk, FlushBatch batch) {
+int offset = (int) chunk.writer.length();
+List<ChunkLabel> labels = labels(batch, offset, chunk.labelBytes == 0);
+labels.forEach(label -> chunk.labelBytes += label.storedBytes());
+chunk.sealsAfterWrite |= chunk.labelBytes > ChunkLabel.MAX_BYTES_PER_CHUNK / 2;
+access.write(chunk.writer, batch.take(), batch.origin(), labels,
                 (length, turn) -> {
                     chunk.lastWriteMillis = turn.now();
                     openPipelines.remove(pipeline);
                     openPipelines.add(pipeline);
-                    boolean isNeeded = isUsable(chunk) && recordFlush(pipeline, from, to, chunk.number, offset, turn);
+                    boolean isNeeded = isUsable(chunk) && recordFlush(pipeline, batch.from(), batch.to(), chunk.number, offset, turn);
                     chunk.recorded |= isNeeded;
                     if (!isNeeded
                             || chunk.sealsAfterWrite
@@ -220,14 +220,12 @@ final class OpenChunkManager {
                 });
     }
 
-    private void put(FlushPipeline pipeline, long from, ByteBuf data) {
-        long to = from + data.readableBytes();
+    private void put(FlushPipeline pipeline, FlushBatch batch) {
         long number = access.nextNumber();
         access.put(
-                number,
-                data,
+                number, batch.take(), labels(batch, 0, true),
                 (done, turn) -> {
-                    if (recordFlush(pipeline, from, to, number, 0, turn)) {
+                    if (recordFlush(pipeline, batch.from(), batch.to(), number, 0, turn)) {
                         new TierRecord.ChunkSealed(number).logTo(turn);
                         sealListener.accept(pipeline.segment);
                     } else {

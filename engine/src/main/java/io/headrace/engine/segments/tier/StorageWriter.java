@@ -373,7 +373,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         if (batch != null) {
             batch.release();
         }
-        return new FlushBatch(allocator, partition, from);
+        return new FlushBatch(allocator, partition, pipeline.segment, from);
     }
 
     private @Nullable FlushBatch takeBatch(FlushPipeline pipeline) {
@@ -419,7 +419,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             pipeline.leadBytes = Math.max(0, pipeline.leadBytes - batch.size());
         }
         markInFlight(pipeline);
-        chunks.write(pipeline, batch.from(), batch.take(), batch.origin());
+        chunks.write(pipeline, batch);
     }
 
     private void markInFlight(FlushPipeline pipeline) {

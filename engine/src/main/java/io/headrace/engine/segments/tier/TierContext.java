@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
+import java.util.function.BooleanSupplier;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param loop the partition's event loop, on which storage responses are delivered
  * @param submitter submits a command to this partition, in a separate turn and without a reply
  * @param budgets the budgets shared by all partitions
+ * @param mayEnableLabels whether every node that may own the partition later can read labeled and compressed chunks
  * @param status receives the current status on the event loop several times per second
  */
 public record TierContext(
@@ -25,4 +27,5 @@ public record TierContext(
         Consumer<SegmentCommand> submitter,
         TierOptions options,
         TierBudgets budgets,
+BooleanSupplier mayEnableLabels,
         Consumer<TierStatus> status) {}

@@ -172,7 +172,10 @@ public final class TieringManager {
             requestIdentity();
         }
         if (isOpen()) {
-            writer.tick(turn);
+            if (!state.chunks().hasLabels() && tier.mayEnableLabels().getAsBoolean()) {
+new TierRecord.LabelsEnabled().logTo(turn);
+}
+writer.tick(turn);
             garbageCollector.tick(turn);
             joiner.tick(turn);
             rewriter.tick(turn);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import java.util.Locale;
 import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -51,7 +52,8 @@ final class TierCommand implements Callable<Integer> {
                     "the server did not report its long-term storage status; check that its version"
                             + " matches this CLI");
         }
-        String problem = tier.getString("problem", "");
+        Double ratio = tier.getDouble("compressionRatio");
+String problem = tier.getString("problem", "");
         return row.with("address", tier.getString("address"))
                 .with("state", tier.getString("state"))
                 .withBytes("logBytes", tier.getLong("logBytes"))
@@ -62,7 +64,8 @@ final class TierCommand implements Callable<Integer> {
                 .with("chunks", tier.getInteger("chunks"))
                 .withBytes("retainedBytes", tier.getLong("retainedBytes"))
                 .withBytes("obsoleteBytes", tier.getLong("obsoleteBytes"))
-                .with("problem", problem, problem.isEmpty() ? "none" : problem);
+                .with("compressionRatio", ratio, ratio == null ? "-" : String.format(Locale.ROOT, "%.1f:1", ratio))
+.with("problem", problem, problem.isEmpty() ? "none" : problem);
     }
 
     private static String yesNo(boolean value) {

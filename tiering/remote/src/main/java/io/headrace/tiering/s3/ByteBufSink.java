@@ -32,10 +32,7 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
         this.start = into.writerIndex();
     }
 
-    /** Returns whether all requested bytes have been received. */
-    synchronized boolean isFull() {
-        return !bytes.isWritable();
-    }
+
 
     @Override
     public synchronized void close() {

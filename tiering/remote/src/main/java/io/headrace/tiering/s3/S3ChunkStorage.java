@@ -92,25 +92,32 @@ final class S3ChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void read(ChunkName chunk, long offset, ByteBuf into) throws IOException {
-        read(key(chunk), chunk, offset, into);
+        long end = offset + into.writableBytes();
+        long size = get(chunk, offset + "-" + (end - 1), into);
+        if (into.isWritable()) {
+            throw invalidOffset(chunk, "ends before offset " + (size == 0 ? offset : end));
+        }
     }
 
-    private void read(String key, ChunkName chunk, long offset, ByteBuf into) throws IOException {
-        int length = into.writableBytes();
+    @Override
+    protected long readTail(ChunkName chunk, ByteBuf into) throws IOException {
+        return get(chunk, "-" + into.writableBytes(), into);
+    }
+
+    /**
+     * Reads the existing part of a byte range (RFC 9110, section 14.1.2).
+     *
+     * @return the size of the object, or 0 if it has no byte in the range
+     */
+    private long get(ChunkName chunk, String range, ByteBuf into) throws IOException {
         try (ByteBufSink sink = new ByteBufSink(into)) {
             GetObjectResponse response = requests.await(client.getObject(
-                    request -> request.bucket(location.bucket())
-                            .key(key)
-                            .range("bytes=" + offset + "-" + (offset + length - 1)),
-                    sink));
-            if (sink.isFull()) {
-                return;
-            }
-            throw invalidOffset(
-                    chunk, "ends before offset " + (offset + length) + " (" + response.contentRange() + ")");
+                    request -> request.bucket(location.bucket()).key(key(chunk)).range("bytes=" + range), sink));
+            String returned = response.contentRange();
+            return returned == null ? response.contentLength() : Long.parseLong(returned.substring(returned.indexOf('/') + 1));
         } catch (S3RequestException e) {
             if (e.status() == S3RequestException.RANGE_NOT_SATISFIABLE) {
-                throw invalidOffset(chunk, "ends before offset " + offset);
+                return 0;
             }
             if (e.status() == S3RequestException.NOT_FOUND && !e.code().equals("NoSuchBucket")) {
                 requests.verifyBucket();
