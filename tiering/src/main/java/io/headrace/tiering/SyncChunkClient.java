@@ -88,14 +88,19 @@ public final class SyncChunkClient {
      */
     public NavigableSet<String> list(String prefix) {
         NavigableSet<String> names = new TreeSet<>();
+list(prefix, names::add);
+return names;
+}
+
+/** Like {@link #list(String)}, but keeps only one page in memory. */
+public void list(String prefix, Consumer<String> names) {
         String next = null;
         do {
             String from = next;
             ChunkPage page = await(callback -> storage.list(prefix, from, PAGE_SIZE, Runnable::run, callback));
-            page.chunks().forEach(info -> names.add(info.chunk().substring(prefix.length())));
+            page.chunks().forEach(info -> names.accept(info.chunk().substring(prefix.length())));
             next = page.next();
         } while (next != null);
-        return names;
     }
 
     private static <T> T await(Consumer<Callback<T>> request) {

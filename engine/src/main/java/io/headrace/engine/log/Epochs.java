@@ -17,6 +17,11 @@ public final class Epochs {
 
     /** Returns whether an owner may delete an unreferenced file that was created in another epoch. */
     public static boolean mayCollect(long ownerEpoch, long fileEpoch) {
-        return fileEpoch < ownerEpoch && fileEpoch / PER_ERA == ownerEpoch / PER_ERA;
+        return fileEpoch < ownerEpoch && isSameEra(ownerEpoch, fileEpoch);
+    }
+
+    /** Returns whether two epochs share one history. A later era reuses the offsets and IDs that its rebuild has lost. */
+    public static boolean isSameEra(long epoch, long other) {
+        return epoch / PER_ERA == other / PER_ERA;
     }
 }

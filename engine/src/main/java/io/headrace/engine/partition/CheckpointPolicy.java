@@ -20,6 +20,12 @@ final class CheckpointPolicy {
     /** Replaying a frame takes time however small it is, so it counts as at least this many bytes. */
     private static final int MIN_REPLAY_BYTES_PER_FRAME = 2 << 10;
 
+    /** Shorter than the time for which new data normally stays in the log. */
+    private static final long LAYOUT_DELAY_MILLIS = 5_000;
+
+    /** Limits the cost of early checkpoints if the snapshot is large and the layout changes constantly. */
+    private static final long EARLY_SNAPSHOT_BYTES_PER_MILLI = 100;
+
     private final PartitionLog log;
     private final Clock clock;
     private final PartitionOptions options;
@@ -97,6 +103,14 @@ final class CheckpointPolicy {
         replayBytes = 0;
         replayShare.setUsed(0);
         deadlineMillis = clock.millis() + options.checkpointMillis();
+    }
+
+    /** See {@link StateMachine#pollLayoutChange}. A standalone server is never rebuilt from long-term storage. */
+    void onLayoutChanged() {
+        if (!options.soleOwner()) {
+            long delay = Math.max(LAYOUT_DELAY_MILLIS, snapshotBytes / EARLY_SNAPSHOT_BYTES_PER_MILLI);
+            deadlineMillis = Math.min(deadlineMillis, clock.millis() + delay);
+        }
     }
 
     /** Makes the next checkpoint due immediately. */

@@ -96,6 +96,14 @@ public interface StateMachine<C, R> {
      */
     long oldestFrame();
 
+    /**
+     * Returns whether, since the last call, the state has changed in a way that a rebuild must know to place the data in
+     * long-term storage. A cluster then takes the next checkpoint early.
+     */
+    default boolean pollLayoutChange() {
+        return false;
+    }
+
     /** Returns the state's heap usage as a fraction of its limit, or 0 if it is not measured. */
     default double heapUsage() {
         return 0;

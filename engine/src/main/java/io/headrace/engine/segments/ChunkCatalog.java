@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.segments.Chunk.Source;
 import io.headrace.engine.segments.tier.ChunkGarbageCollector;
@@ -37,6 +39,9 @@ public final class ChunkCatalog {
 
     /** Volatile: the frame that enabled labels, or 0 if that was before the restored checkpoint. */
     private long labelsFrame;
+
+    /** Volatile; see {@link #pollLayoutChange}. */
+    private boolean hasLayoutChanged;
 
     /** Volatile: the frame in which a chunk last became unused. */
     private long lastUnusedFrame;
@@ -189,6 +194,13 @@ public final class ChunkCatalog {
         return partition + "-" + String.format(Locale.ROOT, "%016x", tag) + "/";
     }
 
+    /** Returns the tag in a {@link #directory} name, or empty if the directory is not the partition's. */
+    public static OptionalLong parseTag(String partition, String directory) {
+        return directory.matches(Pattern.quote(partition) + "-[0-9a-f]{16}/")
+                ? OptionalLong.of(Long.parseUnsignedLong(directory, partition.length() + 1, directory.length() - 1, 16))
+                : OptionalLong.empty();
+    }
+
     /** Returns a chunk's file name, relative to {@link #directory}. */
     public String fileName(long number, long epoch) {
         return new ChunkId(number, epoch).fileName();
@@ -251,6 +263,27 @@ state.add(TierRecord.Flushed.class, this::applyFlushed);
         joins.put(join.number, join);
     }
 
+    /**
+     * Prepares a rebuild. Forgets the joins, whose targets may now be the only copies and must not be deleted.
+     *
+     * @param highestStored the highest chunk number in the storage
+     */
+    void prepareRebuild(long highestStored) {
+        count -= joins.size();
+        joins.clear();
+        next = Math.max(next, highestStored + 1);
+    }
+
+    /** Records during a rebuild that a segment uses a chunk up to an offset. The next owner seals the chunk. */
+    void adopt(ChunkId id, Segment segment, int end) {
+        Chunk chunk = growing.computeIfAbsent(id.number(), number -> {
+            count(number);
+            return new Chunk(number, id.epoch(), 0);
+        });
+        chunk.segment = segment.id;
+        chunk.length = Math.max(chunk.length, end);
+    }
+
     private void putUnused(long number, long frame) {
         rows.putUnused(number);
         lastUnusedFrame = Math.max(lastUnusedFrame, frame);
@@ -270,8 +303,16 @@ state.add(TierRecord.Flushed.class, this::applyFlushed);
         }
     }
 
-    /** Reassigns the chunks of a merged segment to the target segment. */
+    /** Returns whether chunks have moved to another segment since the last call. Their labels do not show that. */
+boolean pollLayoutChange() {
+    boolean result = hasLayoutChanged;
+    hasLayoutChanged = false;
+    return result;
+}
+
+/** Reassigns the chunks of a merged segment to the target segment. */
     void onSegmentMerged(Segment source, Segment target) {
+hasLayoutChanged = true;
         for (Chunk chunk : growing.values()) {
             if (chunk.segment == source.id) {
                 chunk.segment = target.id;

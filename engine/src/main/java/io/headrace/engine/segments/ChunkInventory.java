@@ -1,6 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import java.util.NavigableMap;
+import java.util.stream.IntStream;
+import java.util.TreeMap;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,6 +21,13 @@ public final class ChunkInventory {
      * @param chunkOffset the position of that byte in the chunk
      */
     public record StoredRange(String segment, long from, long length, String chunk, long chunkOffset) {}
+
+    /** Reads the stored bytes of a piece. */
+    public interface PieceSource {
+        byte[] readChunk(String chunk, long offset, int length);
+
+        byte[] readFrame(long frame, int position, int length);
+    }
 
     private final SegmentsState state;
     private final String partition;
@@ -69,6 +80,45 @@ public final class ChunkInventory {
             from = to;
         }
         return Optional.empty();
+    }
+
+    /**
+     * Reads the end of a segment, without its known damage.
+     *
+     * @return the consecutive runs by start offset, which is an event boundary; empty if the segment does not exist
+     */
+    public NavigableMap<Long, byte[]> readIntactRuns(String name, int maxBytes, PieceSource source) {
+        NavigableMap<Long, byte[]> runs = new TreeMap<>();
+        Segment segment = state.find(name);
+        ExtentList extents = segment == null ? null : segment.extents;
+        if (segment == null || extents == null) {
+            return runs;
+        }
+        state.chunks().rows().requireLoaded(IntStream.range(0, extents.count()).filter(extents::isInChunk).mapToObj(extents::chunk).toList());
+        long from = Math.max(segment.startOffset, segment.times.nextEventBoundary(segment.length - maxBytes, segment.length));
+        while (from < segment.length) {
+            List<DamagedRange> damage = state.damage().overlapping(segment.id, from, segment.length);
+            long to = damage.isEmpty() ? segment.length : damage.get(0).from();
+            if (from < to) {
+                runs.put(from, read(extents, from, to, source));
+            }
+            from = damage.isEmpty() ? to : damage.get(0).resumeOffset();
+        }
+        return runs;
+    }
+
+    private byte[] read(ExtentList extents, long from, long to, PieceSource source) {
+        byte[] bytes = new byte[(int) (to - from)];
+        ByteBuffer out = ByteBuffer.wrap(bytes);
+        for (int piece = extents.indexOf(from); out.hasRemaining(); piece++) {
+            long offset = from + out.position();
+            int skipped = (int) (offset - extents.offset(piece));
+            int length = (int) (Math.min(to, extents.end(piece, to)) - offset);
+            out.put(extents.isInChunk(piece)
+                    ? source.readChunk(chunkName(extents.chunk(piece)), (long) extents.chunkOffset(piece) + skipped, length)
+                    : source.readFrame(extents.frame(piece), extents.position(piece) + skipped, length));
+        }
+        return bytes;
     }
 
     private String chunkName(long number) {

@@ -134,7 +134,7 @@ public final class DamageTable {
         }
     }
 
-    private List<DamagedRange> overlapping(long segment, long from, long to) {
+    List<DamagedRange> overlapping(long segment, long from, long to) {
         if (ranges.isEmpty()) {
             return List.of();
         }

@@ -572,6 +572,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     @Override
+    public boolean pollLayoutChange() {
+        return state.chunks().pollLayoutChange();
+    }
+
+    @Override
     public void discard(SegmentReply reply) {
         if (reply instanceof SegmentReply.Data data) {
             data.data().release();

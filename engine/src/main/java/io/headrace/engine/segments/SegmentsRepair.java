@@ -1,6 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import java.util.concurrent.TimeUnit;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.Map;
+import java.util.TreeMap;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import java.util.List;
@@ -13,7 +20,7 @@ import java.util.stream.IntStream;
  * Repairs the state of an offline partition. Nothing is logged: the caller stores the result as a checkpoint.
  *
  * <p>Lost bytes keep their offsets. They are assigned to nonexistent chunks, so readers get the same error, and
- * operators the same remedy, as for any missing chunk.
+ * operators the same remedy, as for any missing chunk. Data that {@link ChunkRecovery} has found then replaces lost bytes.
  *
  * <p>A method that throws {@link io.headrace.engine.state.NotInMemory} can be retried once the rows are loaded.
  */
@@ -21,11 +28,29 @@ public final class SegmentsRepair {
     /** Appended to the name of a segment that no stream references. A suffix does not change the segment's slot. */
     private static final String ORPHAN_SUFFIX = "#orphaned.";
 
+    private static final String LOSS_PREFIX = "lost in a rebuild: ";
+    private static final String NOT_FLUSHED = "not in long-term storage";
+
+    /** Client-reported positions are not validated, so those that are further beyond the known length are ignored. */
+    public static final long MAX_UNVERIFIED_BYTES = 1L << 40;
+
+    /**
+     * The result for one segment, in bytes.
+     *
+     * @param intact the readable data, including {@code recovered}
+     * @param recovered the data that was found through chunk labels
+     * @param lost the data that is known to have existed
+     * @param lastChangeMillis the time of the last known change, or 0 if the segment has no readable data
+     */
+    public record Outcome(String segment, long intact, long recovered, long lost, long lastChangeMillis) {}
+
     private final SegmentsState state;
+    private final ChunkRecovery recovery;
+    private final Map<Long, Long> recoveredBytes = new HashMap<>();
     private final long epoch;
     private final long nowMillis;
     private final BiConsumer<String, String> findings;
-    private long newestChangeMillis;
+    
 
     /**
      * Starts repairing a restored state machine.
@@ -35,36 +60,37 @@ public final class SegmentsRepair {
      */
     public SegmentsRepair(SegmentsMachine machine, long epoch, long nowMillis, BiConsumer<String, String> findings) {
         this.state = machine.state();
-        this.epoch = epoch;
+        this.recovery = new ChunkRecovery(state);
+this.epoch = epoch;
         this.nowMillis = nowMillis;
         this.findings = findings;
-        state.dirtySegments().writeAll();
     }
 
     /**
      * Returns the partition's chunk directory.
      *
-     * @param tag a random tag, recorded together with {@code identity} if the state has no storage yet
+     * @param tag is recorded together with {@code identity} if the state has no storage yet
      */
-    public String attachStorage(String partition, String identity, long tag) {
+    public String attachStorage(String partition, String identity, LongSupplier tag) {
         if (state.chunks().storage().isEmpty()) {
-            state.repair(new TierRecord.Storage(tag, identity));
+            state.repair(new TierRecord.Storage(tag.getAsLong(), identity));
         }
         return state.chunks().directory(partition);
     }
 
     /** Returns the next segment ID after {@code id}, or 0 at the end. Pass 0 to start. */
     public long nextSegment(long id) {
-        state.trimAll();
+        if (id == 0) {
+// Segments are enumerated by their rows.
+state.dirtySegments().writeAll();
+}
+state.trimAll();
         return state.rows().nextId(id);
     }
 
-    /**
-     * Returns the latest modification time of the segments passed to {@link #discardLog}, in epoch milliseconds, or 0
-     * if there were none.
-     */
-    public long newestChangeMillis() {
-        return newestChangeMillis;
+    /** Returns the collector of the data that was flushed after the checkpoint. */
+    public ChunkRecovery recovery() {
+        return recovery;
     }
 
     /**
@@ -81,8 +107,10 @@ public final class SegmentsRepair {
             findings.accept(segment.name, bytes + " bytes are lost: the segment is not in the stream metadata");
         }
         segment.sealed = true;
-        state.damage().remove(id, 0, Long.MAX_VALUE);
+        List<DamagedRange> losses = losses(segment, 0, segment.length);
+state.damage().remove(id, 0, Long.MAX_VALUE);
         state.rename(segment, segment.name + ORPHAN_SUFFIX + epoch);
+losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)));
     }
 
     /**
@@ -92,7 +120,7 @@ public final class SegmentsRepair {
      */
     public void discardLog(long id, Predicate<String> isStored) {
         Segment segment = Objects.requireNonNull(state.find(id));
-        newestChangeMillis = Math.max(newestChangeMillis, segment.lastModifiedMillis);
+        recovery.inspect(segment);
         ExtentList extents = segment.extents;
         if (extents == null) {
             return;
@@ -112,7 +140,7 @@ public final class SegmentsRepair {
             long chunk = state.chunks().next();
             state.repair(new TierRecord.Flushed(id, from, to, chunk, epoch, 0));
             state.repair(new TierRecord.ChunkSealed(chunk));
-            markLost(segment, from, to, "not in long-term storage at the last checkpoint");
+            markLost(segment, from, to, NOT_FLUSHED);
         }
     }
 
@@ -131,6 +159,130 @@ public final class SegmentsRepair {
                 .toList();
     }
 
+    /** Adds the labeled data to a segment of the checkpoint, if it exists. Must follow all {@link #discardLog} calls. */
+    public void recover(String name) {
+        Segment segment = state.find(name);
+        if (segment != null) {
+            recover(segment);
+        }
+        state.trimAll();
+    }
+
+    private void recover(Segment segment) {
+        List<ChunkRecovery.Range> ranges = recovery.take(segment);
+        if (ranges.isEmpty()) {
+            return;
+        }
+        // An older server must refuse the result, because the chunks have labels.
+        state.repair(new TierRecord.LabelsEnabled());
+        extendOver(segment, ranges);
+        if (segment.extents == null) {
+            return;
+        }
+        PieceEditor pieces = new PieceEditor(state, segment);
+        for (ChunkRecovery.Range range : ranges) {
+            for (DamagedRange loss : losses(segment, range.from(), range.to())) {
+                long from = Math.max(range.from(), loss.from());
+                long to = Math.min(range.to(), loss.to());
+                pieces.move(from, to, range.chunk(), range.chunkOffset() + (int) (from - range.from()));
+                state.damage().remove(segment.id, from, to);
+                recoveredBytes.merge(segment.id, to - from, Long::sum);
+            }
+        }
+        pieces.commit(segment.length);
+        // Readers can now resume earlier.
+        losses(segment, 0, segment.length).forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)));
+    }
+
+    /** Extends a segment to the last complete event in the ranges, and applies their times and event numbers. */
+    private void extendOver(Segment segment, List<ChunkRecovery.Range> ranges) {
+        long length = ranges.stream().mapToLong(range -> range.label().lastBoundary()).max().orElseThrow();
+        List<SegmentLabel> later = ranges.stream()
+                .filter(range -> Math.max(range.from(), segment.length) < Math.min(range.to(), length))
+                .map(ChunkRecovery.Range::label)
+                .sorted(Comparator.comparingLong(SegmentLabel::offset))
+                .toList();
+        Map<UUID, Long> producers = new TreeMap<>();
+        for (SegmentLabel label : later) {
+            segment.times.addRecovered(segment.length, label.firstSecond(), label.firstSecond());
+            segment.times.addRecovered(label.firstBoundary() < length ? label.firstBoundary() : 0, label.firstSecond(), label.lastSecond());
+            segment.lastModifiedMillis = TimeUnit.SECONDS.toMillis(label.lastSecond());
+            label.producers().forEach((writer, number) -> producers.merge(writer, number, Math::max));
+        }
+        appendLoss(segment, length);
+        producers.forEach((writer, number) -> setAttribute(segment, writer, number));
+    }
+
+    private void setAttribute(Segment segment, UUID id, long value) {
+        state.repair(new SegmentRecord.SetAttribute(segment.id, nowMillis, id.getMostSignificantBits(), id.getLeastSignificantBits(), value));
+    }
+
+    /** Keeps a reader's position valid: the offsets below it are lost instead of being given to new events. */
+    public void reserveOffsets(String name, long position) {
+        Segment segment = state.find(name);
+        if (segment != null && !segment.sealed && position <= segment.length + MAX_UNVERIFIED_BYTES) {
+            extendWithLoss(segment, position);
+        }
+        state.trimAll();
+    }
+
+    private void extendWithLoss(Segment segment, long length) {
+        if (length > segment.length) {
+            segment.times.add(segment.length, segment.lastModifiedMillis);
+            appendLoss(segment, length);
+        }
+    }
+
+    private void appendLoss(Segment segment, long length) {
+        long from = segment.length;
+        while (segment.length < length) {
+            Chunk absent = new Chunk(state.chunks().next(), epoch, (int) Math.min(length - segment.length, ExtentList.MAX_CHUNK_BYTES));
+            state.chunks().count(absent.number);
+            state.chunks().rows().put(absent);
+            state.extend(segment, absent);
+        }
+        markLost(segment, from, segment.length, NOT_FLUSHED);
+    }
+
+    /**
+     * Reduces a damaged state stream to an intact range that starts with a snapshot, because its readers cannot skip gaps.
+     *
+     * @param mark the attribute that points to the snapshot
+     */
+    public void restoreSnapshot(String name, long from, long to, UUID mark) {
+        Segment segment = Objects.requireNonNull(state.find(name));
+        if (state.damage().affects(segment.id)) {
+            new PieceEditor(state, segment).commit(to);
+            state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, from));
+            setAttribute(segment, mark, from);
+        }
+    }
+
+    /** Reports a segment's remaining losses as findings, and returns its result. */
+    public Outcome finish(long id) {
+        Segment segment = Objects.requireNonNull(state.find(id));
+        long size = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
+        int suffix = segment.name.indexOf(ORPHAN_SUFFIX);
+        if (suffix >= 0) {
+            return new Outcome(segment.name.substring(0, suffix), 0, 0, segment.name.endsWith(ORPHAN_SUFFIX + epoch) ? size : 0, 0);
+        }
+        long lost = 0;
+        for (DamagedRange loss : losses(segment, 0, segment.length)) {
+            lost += loss.to() - loss.from();
+            findings.accept(segment.name, "offsets " + loss.from() + " to " + loss.to() + " are lost: " + causeOf(loss));
+        }
+        long changed = segment.table != null ? segment.lastModifiedMillis : size == 0 ? 0 : segment.times.lastMillisOf(segment.length - 1);
+        return new Outcome(segment.name, size - lost, Math.min(size - lost, recoveredBytes.getOrDefault(id, 0L)), lost, size == lost ? 0 : changed);
+    }
+
+    private List<DamagedRange> losses(Segment segment, long from, long to) {
+        return state.damage().overlapping(segment.id, from, to).stream().filter(range -> range.cause().startsWith(LOSS_PREFIX)).toList();
+    }
+
+    private static String causeOf(DamagedRange loss) {
+        return loss.cause().substring(LOSS_PREFIX.length());
+    }
+
     /**
      * Reconciles a segment with its stream, whose partition may have been restored to an earlier or later time.
      *
@@ -141,20 +293,16 @@ public final class SegmentsRepair {
         Segment segment = state.find(expected.name());
         if (segment == null) {
             segment = create(expected.creation());
-            findings.accept(segment.name, "its contents are lost: the segment is missing and is recreated empty");
-        }
-        long knownLength = segment.length;
-        while (segment.length < expected.minLength()) {
-            Chunk absent = new Chunk(state.chunks().next(), epoch, (int)
-                    Math.min(expected.minLength() - segment.length, ExtentList.MAX_CHUNK_BYTES));
-            state.chunks().count(absent.number);
-            state.chunks().rows().put(absent);
-            state.extend(segment, absent);
-        }
+            recover(segment);
+if (segment.length == 0) {
+findings.accept(segment.name, "recreated empty: the segment is in neither the checkpoint nor the chunks");
+}
+}
+extendWithLoss(segment, expected.minLength());
         if (segment.startOffset < expected.startOffset()) {
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, expected.startOffset()));
         }
-        markLost(segment, knownLength, segment.length, "written after the last checkpoint");
+        
         if (isMarkSegment(segment) && state.damage().affects(segment.id)) {
             // Watermark readers cannot skip a gap, but they do continue after a truncation.
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, segment.length));
@@ -211,9 +359,6 @@ public final class SegmentsRepair {
                 to,
                 segment.times.nextEventBoundary(to, segment.length),
                 isOrphan,
-                "lost in a rebuild: " + cause)));
-        if (!isOrphan) {
-            findings.accept(segment.name, "offsets " + from + " to " + to + " are lost: " + cause);
-        }
+                LOSS_PREFIX + cause)));
     }
 }

@@ -462,7 +462,7 @@ public final class SegmentsState {
         return segment;
     }
 
-    /** Applies a record without logging it. This and the next two methods are used only by {@link SegmentsRepair}. */
+    /** Applies a record without logging it. This and the next three methods are used only by {@link SegmentsRepair}. */
     void repair(SegmentRecord record) {
         handlers.get(record).apply(record, 0);
     }
@@ -478,9 +478,19 @@ public final class SegmentsState {
     /** Appends an entire chunk to a segment. */
     void extend(Segment segment, Chunk chunk) {
         segment.getOrCreateExtents().addInChunk(segment.length, chunk.number, 0);
-        segment.times.add(segment.length, segment.lastModifiedMillis);
+        
         segment.length += chunk.length;
         bytes += chunk.length;
+        cache.markDirty(segment);
+    }
+
+    /** Replaces all pieces of a segment that has no data in the log. */
+    void replacePieces(Segment segment, ExtentList extents, long length) {
+        bytes += length - segment.length;
+        segment.length = length;
+        segment.extents = extents;
+        segment.times.dropFrom(length);
+        damage.remove(segment.id, length, Long.MAX_VALUE);
         cache.markDirty(segment);
     }
 

@@ -128,6 +128,27 @@ final class TimeIndex {
         return age < 366 * DAY ? DAY : 30 * DAY;
     }
 
+    /**
+     * Records data that a rebuild has recovered.
+     *
+     * @param boundary an event boundary in the data; the last entry absorbs the data unless this is beyond its offset
+     */
+    void addRecovered(long boundary, long firstSecond, long lastSecond) {
+        long latest = count == 0 ? 0 : last(count - 1);
+        if (count == 0 || boundary > offset(count - 1)) {
+            add(boundary, Math.max(latest, firstSecond), Math.max(latest, lastSecond));
+        } else {
+            set(count - 1, offset(count - 1), first(count - 1), Math.max(latest, lastSecond));
+        }
+    }
+
+    /** Drops the entries for data that a rebuild has cut off. */
+    void dropFrom(long offset) {
+        while (count > 1 && offset(count - 1) >= offset) {
+            count--;
+        }
+    }
+
     /** Drops the entries for truncated data. */
     void dropBelow(long offset) {
         int dropped = 0;

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.engine.segments.SegmentsRepair;
+import io.headrace.codecs.name.Names;
+import java.util.TreeMap;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.ExpectedSegment.Sealing;
@@ -26,11 +29,7 @@ import org.jspecify.annotations.Nullable;
  * is in use.
  */
 public final class SegmentInventory {
-    /**
-     * Client-reported positions are not validated, so positions more than this far beyond a measured length are
-     * ignored.
-     */
-    private static final long MAX_UNVERIFIED_BYTES = 1L << 40;
+
 
     private final StreamsState state;
 
@@ -64,20 +63,20 @@ public final class SegmentInventory {
         }
     }
 
-    /** Returns the number of user-created streams. */
-    public long userStreams() {
-        return state.scopes.values().stream()
-                .flatMap(scope -> scope.streams.values().stream())
-                .filter(stream -> stream.name().isUserStream())
-                .count();
-    }
 
-    /** Returns all reader groups as {@code scope/group}. */
-    public List<String> readerGroups() {
-        return state.scopes.values().stream()
-                .flatMap(scope -> scope.groups.values().stream())
-                .map(group -> group.scope() + "/" + group.group())
-                .toList();
+
+    /** Returns the name of each reader group's state segment, by {@code scope/group}. */
+    public Map<String, String> readerGroups() {
+        Map<String, String> segments = new TreeMap<>();
+        for (ScopeData scope : state.scopes.values()) {
+            for (Row.GroupRow group : scope.groups.values()) {
+                StreamData stream = scope.streams.get(Names.readerGroupStream(group.group()));
+                if (stream != null) {
+                    segments.put(group.scope() + "/" + group.group(), SegmentNames.segment(stream.name(), stream.current().segments().get(0).id()));
+                }
+            }
+        }
+        return segments;
     }
 
     /** Returns whether a segment in one of this partition's scopes belongs to a known stream, table or transaction. */
@@ -163,7 +162,7 @@ public final class SegmentInventory {
         for (StreamCut position : SubscriptionManager.positions(stream, state)) {
             position.offsets().forEach((id, offset) -> {
                 if (!stream.sealedSizes.containsKey(id)
-                        && offset <= lengths.getOrDefault(id, 0L) + MAX_UNVERIFIED_BYTES) {
+                        && offset <= lengths.getOrDefault(id, 0L) + SegmentsRepair.MAX_UNVERIFIED_BYTES) {
                     lengths.merge(id, offset, Math::max);
                 }
             });

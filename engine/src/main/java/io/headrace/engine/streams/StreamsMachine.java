@@ -410,6 +410,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     @Override
+    public boolean pollLayoutChange() {
+        return state.pollLayoutChange();
+    }
+
+    @Override
     public void lost(String reason) {
         quota.close();
         waiters.onPartitionLost(reason);

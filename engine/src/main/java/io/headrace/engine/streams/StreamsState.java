@@ -126,6 +126,9 @@ final class StreamsState {
     /** The put and remove operations for one row type. */
     private record RowHandler(Consumer<Row> put, Consumer<Row> remove) {}
 
+    /** Volatile; see {@link #pollLayoutChange}. */
+    private boolean hasLayoutChanged;
+
     StreamsState() {
         register(ScopeRow.class, this::putScope, this::removeScope);
         register(StreamRow.class, this::putStream, this::removeStream);
@@ -215,6 +218,7 @@ final class StreamsState {
     }
 
     void put(Row row) {
+hasLayoutChanged |= row instanceof GroupRow;
         if (!(row instanceof WorkRow)) {
             size.add(row);
         }
@@ -250,7 +254,8 @@ final class StreamsState {
             requireScope(row.name().scope()).streams.put(row.name().stream(), created);
             size.add(new ConfigurationRow(row.name(), created.configuration));
         } else {
-            size.subtract(existing.row);
+            hasLayoutChanged |= existing.row.state() != row.state() || existing.row.currentEpoch() != row.currentEpoch();
+size.subtract(existing.row);
             existing.row = row;
         }
     }
@@ -417,5 +422,12 @@ final class StreamsState {
             throw new IllegalStateException("row refers to missing stream " + name);
         }
         return stream;
+    }
+
+    /** Returns whether a stream was created, scaled or sealed, or a group was configured, since the last call. */
+    boolean pollLayoutChange() {
+        boolean result = hasLayoutChanged;
+        hasLayoutChanged = false;
+        return result;
     }
 }

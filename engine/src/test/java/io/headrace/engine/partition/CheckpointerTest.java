@@ -26,13 +26,15 @@ class CheckpointerTest {
     private final List<Throwable> fatalErrors = new ArrayList<>();
     private final List<Boolean> drained = new ArrayList<>();
     private boolean outOfMemory;
+private long millis;
+private boolean hasLayoutChanged;
 
     private final Checkpointer checkpointer = new Checkpointer(
             "p0",
             new Machine(),
             storage,
             storage,
-            () -> 0,
+            () -> millis,
             PartitionOptions.DEFAULT,
             new PartitionRecovery.Result(null, 0),
             new Loop() {
@@ -77,6 +79,19 @@ class CheckpointerTest {
     }
 
     @Test
+void checkpointsSoonAfterLayoutChange() {
+    for (boolean changes : List.of(false, true)) {
+        hasLayoutChanged = changes;
+        write(1, 200);
+        checkpointer.tick();
+        millis += 5_000;
+        checkpointer.tick();
+
+        assertThat(storage.saves).isEqualTo(changes ? 1 : 0);
+    }
+}
+
+@Test
     void checkpointsWritesReceivedDuringDrain() {
         storage.duringSave = () -> write(10, 1 << 20);
         checkpointer.drain(true, drained::add);
@@ -152,7 +167,7 @@ class CheckpointerTest {
     }
 
     /** A state machine that references no log frames. */
-    private static final class Machine implements StateMachine<String, String> {
+    private final class Machine implements StateMachine<String, String> {
         private final LayeredState rows = new LayeredState();
 
         @Override
@@ -166,6 +181,11 @@ class CheckpointerTest {
         }
 
         @Override
+public boolean pollLayoutChange() {
+return hasLayoutChanged;
+}
+
+@Override
         public long oldestFrame() {
             return Long.MAX_VALUE;
         }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.engine.partition.PartitionRecovery;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.CheckpointStore;
@@ -110,6 +111,13 @@ final class MemoryLog implements LogStore, CheckpointStore {
     @Override
     public PartitionCheckpoints open(String partition, long owner, boolean withRows, Loop unused) {
         return new Checkpoints();
+    }
+
+    /** Recovers the durable state into another machine, without fencing the owner. */
+    void restore(SegmentsMachine machine, Runnable onRestored) {
+        PartitionRecovery.recoverOffline("copy", machine, new Owner(epoch), new Checkpoints(), Callback.of(done -> onRestored.run(), cause -> {
+            throw new AssertionError(cause);
+        }));
     }
 
     private final class Checkpoints implements PartitionCheckpoints {

@@ -192,10 +192,10 @@ class SnapshotFormatTest {
 
     @Test
     void rejectsUnknownVersion() {
-        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 3);
-        assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
+        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 4);
+assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
-                .hasMessageContaining("unsupported version 3, expected 2: the data has a newer format");
+                .hasMessageContaining("unsupported version 4, expected 3: the data has a newer format");
     }
 
     @Test

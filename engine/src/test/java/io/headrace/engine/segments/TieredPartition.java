@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.Loop;
@@ -67,7 +68,8 @@ final class TieredPartition implements AutoCloseable {
     /** Number of idle segments that the next owner keeps in memory. */
     int idleSegments = 2;
 
-    boolean mayEnableLabels = true;
+    /** Whether the cluster's feature level permits labels. */
+    boolean mayEnableLabels;
 
     private Partition<SegmentCommand, SegmentReply> partition;
     private boolean serving;
@@ -96,6 +98,8 @@ final class TieredPartition implements AutoCloseable {
         this.options = options;
         this.blocks = blocks;
         partition = start();
+// Only now, so that a test can revoke it before the first tick.
+mayEnableLabels = true;
     }
 
     private Partition<SegmentCommand, SegmentReply> start() {
@@ -317,6 +321,21 @@ final class TieredPartition implements AutoCloseable {
         runUntil(
                 "all data is flushed",
                 () -> status.state() == TierStatus.State.RUNNING && status.logBytes() == 0 && status.chunks() > 0);
+    }
+
+    /** Stops committing frames, or resumes for later ones. */
+    void pauseLog(boolean paused) {
+        log.paused = paused;
+    }
+
+    /** Returns a copy of the current state, as a checkpoint would restore it. */
+    SegmentsMachine copyState() {
+        runUntilIdle();
+SegmentsMachine copy = new SegmentsMachine(ByteBufAllocator.DEFAULT);
+        AtomicBoolean isRestored = new AtomicBoolean();
+log.restore(copy, () -> isRestored.set(true));
+runUntil("the state is copied", isRestored::get);
+        return copy;
     }
 
     /** Returns the oldest frame retained in the log. */

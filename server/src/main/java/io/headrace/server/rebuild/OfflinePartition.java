@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
+import io.netty.buffer.ByteBufUtil;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.Done;
 import io.headrace.engine.log.Epochs;
@@ -43,6 +44,7 @@ final class OfflinePartition implements AutoCloseable {
     private final @Nullable PartitionLog log;
     private final long epoch;
     private long frame;
+private long restoredEpoch;
 
     /** @param logs the store that holds the intact log; null to rebuild the partition */
     OfflinePartition(
@@ -69,17 +71,42 @@ final class OfflinePartition implements AutoCloseable {
                 new SegmentMemoryLimits(SEGMENT_CACHE_BYTES, SEGMENT_CACHE_BYTES));
     }
 
-    long epoch() {
+    String name() {
+return name;
+}
+
+/** Returns whether the partition's log is discarded. */
+boolean isRebuilt() {
+return log == null;
+}
+
+long epoch() {
         return epoch;
     }
 
-    /** Loads the state and passes a description of its source to {@code report}. */
+    /** Returns the epoch of the restored checkpoint, or an epoch of the latest era if there was none. */
+    long restoredEpoch() {
+        return restoredEpoch;
+    }
+
+    /** Reads bytes of a frame from the intact log. */
+    byte[] readFrame(long number, int position, int length) {
+        List<ByteBuf> frames = loop.await(read -> Objects.requireNonNull(log).read(number, 1, read));
+        try {
+            ByteBuf first = frames.get(0);
+            return ByteBufUtil.getBytes(first, first.readerIndex() + position, length);
+        } finally {
+            frames.forEach(ByteBuf::release);
+        }
+    }
+
+    /** Loads the state, and passes each problem with its checkpoints to {@code report}. */
     void load(Consumer<String> report) {
         PartitionLog intact = log;
         if (intact != null) {
             loop.<Done>await(recovered -> PartitionRecovery.recoverOffline(name, machine, intact, store, recovered));
             frame = intact.nextFrame() - 1;
-            report.accept("log is intact");
+            
             return;
         }
         for (Checkpoint checkpoint : checkpoints.discover(name, report)) {
@@ -99,13 +126,12 @@ final class OfflinePartition implements AutoCloseable {
                 snapshot.release();
             }
             frame = checkpoint.frame();
-            report.accept("rolls back to checkpoint "
-                    + checkpoint.location().substring(checkpoint.location().lastIndexOf('/') + 1)
-                    + " and loses all later changes");
+            restoredEpoch = RocksCheckpointStore.epochOf(checkpoint);
             return;
         }
         restoreRows(null).release();
-        report.accept("no usable checkpoint for this partition: ALL OF ITS CONTENTS ARE LOST");
+        restoredEpoch = epoch - 1;
+report.accept("no usable checkpoint: ALL CONTENTS ARE LOST, except for events in chunks");
     }
 
     private ByteBuf restoreRows(@Nullable Checkpoint checkpoint) {

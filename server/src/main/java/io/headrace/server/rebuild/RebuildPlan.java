@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
+import io.headrace.client.internal.group.StoredGroupState;
+import java.util.Optional;
+import io.headrace.engine.segments.ChunkCatalog;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.name.Slots;
 import io.headrace.engine.log.LogException;
@@ -31,7 +34,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads all partitions, repairs them in local copies, and prints each loss. Nothing takes effect before {@link #commit}.
+ * Loads all partitions, repairs them in local copies, and prints a report. Nothing takes effect before {@link #commit}.
  *
  * <p>The checkpoints of different partitions were taken at different times. Stream metadata is authoritative, and segments are adjusted to it.
  */
@@ -46,6 +49,11 @@ final class RebuildPlan implements AutoCloseable {
     private final List<String> streamsNames;
     private final List<SegmentInventory> inventories = new ArrayList<>();
     private final Map<String, OfflinePartition> partitions = new LinkedHashMap<>();
+private final List<SegmentsRebuild> segments = new ArrayList<>();
+private final RebuildReport report = new RebuildReport();
+
+/** The top-level directories of the storage, or null until they are needed. */
+private @Nullable Set<String> directories;
 
     /**
      * @param rebuilt the partitions whose logs are discarded
@@ -71,32 +79,32 @@ final class RebuildPlan implements AutoCloseable {
         for (String name : streamsNames) {
             StreamsMachine machine = OfflinePartition.newStreamsMachine(inventories.size(), streamsNames.size());
             load(name, machine);
-            SegmentInventory inventory = machine.inventory();
-            inventories.add(inventory);
-            out.printf(
-                    "  streams: %d, reader groups: %d%n",
-                    inventory.userStreams(), inventory.readerGroups().size());
+            inventories.add(machine.inventory());
         }
-        List<String> names = NodePartitions.segmentsNames(facts.segmentsPartitions());
-        for (int index = 0; index < names.size(); index++) {
-            repairSegments(index, names.get(index));
+        for (String name : NodePartitions.segmentsNames(facts.segmentsPartitions())) {
+            SegmentsMachine machine = OfflinePartition.newSegmentsMachine();
+            SegmentsRebuild rebuild = new SegmentsRebuild(load(name, machine), machine, storage, () -> findTag(name), report);
+            segments.add(rebuild);
+            rebuild.recover(segment -> isOrphan(segment, rebuilt.contains(name)));
         }
-        List<String> groups = inventories.stream()
-                .flatMap(inventory -> inventory.readerGroups().stream())
-                .toList();
-        if (!groups.isEmpty()) {
-            out.printf("%nThese reader groups may have positions in lost data. Recreate them before readers start:%n");
-            groups.forEach(group -> out.println("  " + group));
+        for (int i = 0; i < inventories.size(); i++) {
+            boolean metadataRebuilt = rebuilt.contains(streamsNames.get(i));
+            inventories.get(i).forEachExpected(expected -> ownerOf(expected.name()).reconcile(expected, metadataRebuilt));
         }
+        for (SegmentInventory inventory : inventories) {
+            inventory.readerGroups().forEach((group, segment) -> report.addGroup(group, repairGroup(segment)));
+        }
+        segments.forEach(SegmentsRebuild::finish);
+        report.print(out);
     }
 
     private OfflinePartition load(String name, StateMachine<?, ?> machine) {
-        out.printf("%n%s%n", name);
+        
         try {
             OfflinePartition partition = new OfflinePartition(
                     name, machine, checkpoints, rebuilt.contains(name) ? null : Objects.requireNonNull(logs));
             partitions.put(name, partition);
-            partition.load(line -> out.println("  " + line));
+            partition.load(problem -> report.addPartitionProblem(name, problem));
             return partition;
         } catch (LogException e) {
             throw CommandException.failed("cannot load " + name + ": " + e.getMessage()
@@ -106,47 +114,35 @@ final class RebuildPlan implements AutoCloseable {
         }
     }
 
-    private void repairSegments(int index, String name) {
-        SegmentsMachine machine = OfflinePartition.newSegmentsMachine();
-        OfflinePartition partition = load(name, machine);
-        boolean isRebuilt = rebuilt.contains(name);
-        SegmentsRepair repair = new SegmentsRepair(
-                machine,
-                partition.epoch(),
-                System.currentTimeMillis(),
-                (segment, finding) -> out.println("  " + segment + ": " + finding));
-        String directory = repair.attachStorage(name, storage.identity(), new SecureRandom().nextLong());
-        Set<String> stored = isRebuilt ? storage.list(directory) : Set.of();
-        Set<String> unreferenced = new HashSet<>(stored);
-        for (long next = partition.call(() -> repair.nextSegment(0)); next != 0; ) {
-            long id = next;
-            partition.run(() -> repair.renameIfOrphaned(id, segment -> isOrphan(segment, isRebuilt)));
-            if (isRebuilt) {
-                partition.run(() -> repair.discardLog(id, chunk -> {
-                    unreferenced.remove(chunk);
-                    return stored.contains(chunk);
-                }));
+    private SegmentsRebuild ownerOf(String segment) {
+        return segments.get(facts.segments().get(Slots.of(segment)));
+    }
+
+    /** Returns the tag of a partition's only chunk directory, or else a new tag. */
+    private long findTag(String partition) {
+        if (directories == null) {
+            Set<String> found = new HashSet<>();
+storage.list("", name -> found.add(name.substring(0, name.indexOf('/') + 1)));
+directories = found;
+        }
+        long[] tags = directories.stream().flatMapToLong(directory -> ChunkCatalog.parseTag(partition, directory).stream()).toArray();
+        return tags.length == 1 && rebuilt.contains(partition) ? tags[0] : new SecureRandom().nextLong();
+    }
+
+    /** Makes a group's stored position valid if possible, and describes the result. */
+    private String repairGroup(String stateSegment) {
+        Optional<StoredGroupState> state = ownerOf(stateSegment).restoreGroup(stateSegment);
+        if (state.isEmpty()) {
+            return "RECREATE IT: no state has survived";
+        }
+        Map<String, Long> positions = state.get().highestOffsets();
+        for (String segment : positions.keySet()) {
+            if (isOrphan(segment, false)) {
+                return "RECREATE IT: its segment " + segment + " is not in the stream metadata";
             }
-            next = partition.call(() -> repair.nextSegment(id));
         }
-        for (int i = 0; i < inventories.size(); i++) {
-            boolean metadataRebuilt = rebuilt.contains(streamsNames.get(i));
-            inventories.get(i).forEachExpected(expected -> {
-                if ((isRebuilt || metadataRebuilt) && facts.segments().get(Slots.of(expected.name())) == index) {
-                    partition.run(() -> repair.reconcile(expected, metadataRebuilt));
-                }
-            });
-        }
-        if (!unreferenced.isEmpty()) {
-            out.printf("  unreferenced chunks in %s that may hold later events: %d%n", directory, unreferenced.size());
-        }
-        out.printf(
-                "  segments: %d, size: %s%s%n",
-                machine.segmentCount(),
-                Units.bytes(machine.dataBytes()),
-                repair.newestChangeMillis() == 0
-                        ? ""
-                        : ", last change: " + Instant.ofEpochMilli(repair.newestChangeMillis()));
+        positions.forEach((segment, offset) -> ownerOf(segment).reserveOffsets(segment, offset));
+        return "continues at its last stored position";
     }
 
     /**

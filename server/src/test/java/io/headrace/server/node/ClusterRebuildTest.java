@@ -1,6 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import java.util.stream.Collectors;
+import java.net.URI;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Delivery;
+import io.headrace.client.Serializers;
 import static io.headrace.server.node.InProcessCluster.events;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -101,7 +106,7 @@ final class ClusterRebuildTest {
         Files.move(layout, cluster.tier2.resolve("cluster-layout"));
 
         List<Path> before = storedData();
-        assertThat(cluster.expect(0, rebuild)).contains("streams: 1", "preview").doesNotContainIgnoringCase("are lost");
+        assertThat(cluster.expect(0, rebuild)).contains("shop/orders", "preview").doesNotContainIgnoringCase("are lost");
         assertThat(storedData()).isEqualTo(before);
         cluster.expect(0, rebuild + " --apply");
         cluster.expect(0, rebuild + " --apply");
@@ -129,23 +134,15 @@ final class ClusterRebuildTest {
 
         assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("add --partition segments-1");
         assertThat(cluster.expect(0, rebuild + " --apply --partition " + SEGMENTS))
-                .contains(
-                        "shop/orders/0.#epoch.0: offsets 1590 to 3290 are lost",
-                        "shop/later/0.#epoch.0: its contents are lost",
-                        "may hold later events");
-        cluster.startNode();
-        assertThat(cluster.expect(1, "read shop/orders")).contains("shop/orders", "1590", "3290");
-        cluster.expect(0, "damage skip --all");
-        cluster.write("shop/orders", 200, 201);
-        assertThat(cluster.expect(0, "read shop/orders"))
-                .contains(events(0, 100), events(200, 201))
-                .doesNotContain("event-150");
+                .contains("shop/later/0.#epoch.0: recreated empty").doesNotContain("are lost");
+
+cluster.startNode();
+cluster.write("shop/orders", 200, 201);
+assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 201));
         cluster.expect(0, "kvt put shop/prices tea 3");
         cluster.writeAndFlush("shop/later", 300, 310);
         assertThat(cluster.expect(0, "read shop/later")).isEqualTo(events(300, 310));
-        assertThat(cluster.isInChunk("event-150"))
-                .as("chunks newer than the checkpoint are kept")
-                .isTrue();
+        cluster.expect(0, "verify");
     }
 
     @Test
@@ -174,7 +171,36 @@ final class ClusterRebuildTest {
         assertThat(cluster.isInChunk("event-915")).isTrue();
     }
 
-    @Test
+    /** Processes events in the group until the given one, and returns them. */
+private String consumeThrough(int last) {
+    try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + cluster.firstNode().controller()))) {
+return client.readerGroups("shop").group("billing").reader("r", Serializers.utf8()).deliveries()
+.doOnNext(Delivery::ack).map(delivery -> delivery.value() + "\n").takeUntil((String event) -> event.equals(events(last, last + 1))).collect(Collectors.joining()).blockingGet();
+
+}
+}
+
+@Test
+void recoversFlushedEventsAndGroupPositionWithoutSegmentCheckpoints() throws Exception {
+    cluster.expect(0, "reader-group create shop/billing shop/orders");
+    assertThat(consumeThrough(99)).isEqualTo(events(0, 100));
+    cluster.writeAndFlush("shop/orders", 100, 2_000);
+    cluster.checkpointAndStopNodes();
+    loseZooKeeperAndBookies();
+    for (String partition : SEGMENTS.split(",", -1)) {
+        Files.move(checkpoints().resolve(partition), directory.resolve(partition));
+    }
+
+    assertThat(cluster.expect(0, rebuild + " --apply")).containsSubsequence("STREAM", "shop/orders", "shop/billing: continues", "no usable checkpoint").doesNotContain("are lost");
+
+    cluster.startNode();
+    cluster.write("shop/orders", 2_000, 2_010);
+    assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 2_010));
+    assertThat(consumeThrough(2_009)).isEqualTo(events(100, 2_010));
+    cluster.expect(0, "verify");
+}
+
+@Test
     void followsTheRunbook() throws Exception {
         cluster.expect(0, "reader-group create shop/billing shop/orders");
         cluster.writeAndFlush("shop/orders", 100, 101);
@@ -189,7 +215,7 @@ final class ClusterRebuildTest {
                 .matcher(page)
                 .results()
                 .toList();
-        assertThat(commands).hasSizeGreaterThan(4);
+        assertThat(commands).hasSize(4);
         for (MatchResult command : commands) {
             String output = cluster.run(
                             command.group(1)
@@ -210,6 +236,7 @@ final class ClusterRebuildTest {
         assertThat(cluster.expect(0, "read shop/orders"))
                 .contains(events(0, 101), events(110, 120))
                 .doesNotContain("event-105");
+assertThat(consumeThrough(119)).isEqualTo(events(0, 101) + events(110, 120));
         cluster.expect(0, "verify");
     }
 }

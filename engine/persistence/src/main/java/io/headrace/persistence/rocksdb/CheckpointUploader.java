@@ -158,6 +158,11 @@ final class CheckpointUploader {
                 .orElse(0);
     }
 
+    static long epochOf(Checkpoint checkpoint) {
+        String location = checkpoint.location();
+        return Long.parseLong(location.substring(location.lastIndexOf('/') + 1, location.lastIndexOf('-')));
+    }
+
     private static String manifestChunk(Checkpoint checkpoint) {
         String location = checkpoint.location();
         int colon = location.indexOf(':');

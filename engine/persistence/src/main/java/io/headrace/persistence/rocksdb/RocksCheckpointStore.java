@@ -165,6 +165,11 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return new CheckpointUploader(chunks, partition, 0, () -> false).findDamagedFiles(checkpoints);
     }
 
+    /** Returns the epoch of the owner that took a checkpoint. */
+    public static long epochOf(Checkpoint checkpoint) {
+        return CheckpointUploader.epochOf(checkpoint);
+    }
+
     /** Returns the sorted names of the partitions that have checkpoint files in a storage. This method blocks. */
     public static Set<String> storedPartitions(ChunkStorage storage) {
         return new SyncChunkClient(storage)

@@ -21,6 +21,8 @@
  *   <li><b>Writes.</b> One write and sync covers up to 16 MiB, directly from frame memory. If frames contain data for
  *       many segments, the data is copied to pooled buffers ({@code CopyBufferPool}), so that one write does not pin
  *       all those frames. Evicted frames are read back in order, once for all segments with data in them.
+ *   <li><b>Labels.</b> Each write and join carries a {@code SegmentLabel}, from which a rebuild recovers the data. A
+ *       flush therefore waits until the merge that gave the data its offsets is committed.
  *   <li><b>Open chunks.</b> Each segment keeps a chunk open for its next flush, up to a storage-specific limit: 16,384
  *       for files and 256 for HDFS, where each open chunk uses threads. Beyond the limit, and on storage where only
  *       sealed chunks are readable (S3), each flush creates a complete chunk. After a failure, the chunk is left

@@ -140,6 +140,11 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
     }
 
     @Override
+    public boolean pollLayoutChange() {
+        return machine.pollLayoutChange();
+    }
+
+    @Override
     public void discard(R reply) {
         machine.discard(reply);
     }

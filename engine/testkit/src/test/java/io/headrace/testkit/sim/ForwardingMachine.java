@@ -82,6 +82,11 @@ public class ForwardingMachine<C, R> implements StateMachine<C, R> {
     }
 
     @Override
+    public boolean pollLayoutChange() {
+        return machine.pollLayoutChange();
+    }
+
+    @Override
     public void discard(R reply) {
         machine.discard(reply);
     }
