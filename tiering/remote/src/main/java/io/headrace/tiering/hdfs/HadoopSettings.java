@@ -12,32 +12,30 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the Hadoop configuration and overrides defaults that could block a worker for minutes. Site settings take
- * precedence.
+ * Loads the Hadoop configuration and overrides defaults that could block a worker for minutes or that suit
+ * large transfers poorly. Site settings take precedence.
  */
 final class HadoopSettings {
-    private static final Map<String, String> DEFAULT_OVERRIDES = Map.of(
+    private static final Map<String, String> DEFAULT_OVERRIDES = Map.ofEntries(
             // Renew tickets before they expire, not only after a connection has been rejected.
-            "hadoop.kerberos.keytab.login.autorenewal.enabled",
-            "true",
-            "ipc.client.connect.timeout",
-            "5000",
+            Map.entry("hadoop.kerberos.keytab.login.autorenewal.enabled", "true"),
+            Map.entry("ipc.client.connect.timeout", "5000"),
             // Closes the connection to a silent NameNode. By default, all workers would wait on it for two minutes.
-            "ipc.client.rpc-timeout.ms",
-            "30000",
+            Map.entry("ipc.client.rpc-timeout.ms", "30000"),
             // By default, retries of an unreadable block take up to 27 s, nearly the whole deadline of the read.
-            "dfs.client.retry.window.base",
-            "300",
-            "ipc.client.connect.max.retries",
-            "2",
-            "ipc.client.connect.max.retries.on.timeouts",
-            "2",
+            Map.entry("dfs.client.retry.window.base", "300"),
+            // Each packet is handed between threads and acknowledged. These hold the same 5 MiB as the default 80 of 64
+            // KiB.
+            Map.entry("dfs.client-write-packet-size", String.valueOf(256 << 10)),
+            Map.entry("dfs.client.write.max-packets-in-flight", "20"),
+            // Locate all blocks on opening. Later lookups go by path, and could find another file's blocks.
+            Map.entry("dfs.client.read.prefetch.size", String.valueOf(2L << 30)),
+            Map.entry("ipc.client.connect.max.retries", "2"),
+            Map.entry("ipc.client.connect.max.retries.on.timeouts", "2"),
             // Completing a file or block waits for the DataNode's report, which arrives quickly, so poll after 10 ms
             // instead of 400 ms.
-            "dfs.client.block.write.locateFollowingBlock.initial.delay.ms",
-            "10",
-            "dfs.client.block.write.locateFollowingBlock.retries",
-            "11");
+            Map.entry("dfs.client.block.write.locateFollowingBlock.initial.delay.ms", "10"),
+            Map.entry("dfs.client.block.write.locateFollowingBlock.retries", "11"));
 
     private HadoopSettings() {}
 

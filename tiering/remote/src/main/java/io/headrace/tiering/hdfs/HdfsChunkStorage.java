@@ -14,6 +14,7 @@ import io.netty.buffer.ByteBuf;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.BlockLocation;
-import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Options.Rename;
@@ -47,11 +47,18 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
     private static final Duration TEMPORARY_FILE_TTL = Duration.ofDays(1);
     private static final int MAX_ATTEMPTS = 10;
 
+    /** A reader holds block locations, but no connection or thread. */
+    private static final int MAX_READERS = 256;
+
+    /** Limits how long a reader can miss that another process has deleted or restored its file. */
+    private static final Duration READER_LIFETIME = Duration.ofSeconds(10);
+
     private final DistributedFileSystem hdfs;
     private final Path root;
     private final HdfsDirectoryTree tree;
     private final LeaseRecovery leases;
     private final long openBlockBytes;
+    private final HdfsReaderCache<HdfsDataInputStream> readers = new HdfsReaderCache<>(MAX_READERS, READER_LIFETIME);
 
     private HdfsChunkStorage(DistributedFileSystem hdfs, Path root, long openBlockBytes, StorageOptions options) {
         super(hdfs.getUri() + root.toString(), options);
@@ -194,37 +201,69 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void read(ChunkName chunk, long offset, ByteBuf into) throws IOException {
-        int length = into.writableBytes();
-        try (FSDataInputStream in = open(chunk)) {
-            try {
-                long position = offset;
-                for (ByteBuffer part : into.nioBuffers(into.writerIndex(), length)) {
-                    int count = part.remaining();
-                    in.readFully(position, part);
-                    position += count;
-                }
-                into.writerIndex(into.writerIndex() + length);
-            } catch (EOFException e) {
-                long size = ((HdfsDataInputStream) in).getVisibleLength();
-                throw invalidOffset(chunk, offset + length, size);
-            } catch (BlockMissingException e) {
-                // Unavailable DataNodes cause the same exception, so check for corruption explicitly.
-                if (Stream.of(hdfs.getFileBlockLocations(tree.file(chunk), offset, length))
-                        .anyMatch(BlockLocation::isCorrupt)) {
-                    throw new StorageException(
-                            Kind.CORRUPT,
-                            "all replicas of a block of chunk " + chunk.name()
-                                    + " are corrupt; inspect it with hdfs fsck",
-                            e);
-                }
+        if (!chunk.hasChecksums()) {
+            // Such a name can be reused, and nothing would detect bytes of the previous file.
+            try (HdfsDataInputStream in = open(chunk)) {
+                readFrom(in, chunk, offset, into);
+            }
+        } else if (!tryCachedReader(chunk, offset, into)) {
+            HdfsDataInputStream in = open(chunk);
+            try (var reader = readers.add(chunk.name(), in, in.getVisibleLength())) {
+                readFrom(reader.stream(), chunk, offset, into);
+            } catch (IOException | RuntimeException e) {
+                readers.invalidate(chunk.name());
                 throw e;
             }
         }
     }
 
-    private FSDataInputStream open(ChunkName chunk) throws IOException {
+    /** Returns false if the file must be opened. Errors are left to a new reader, which knows the file's current state. */
+    private boolean tryCachedReader(ChunkName chunk, long offset, ByteBuf into) throws IOException {
+        var reader = readers.acquire(chunk.name(), offset + into.writableBytes());
+        if (reader == null) {
+            return false;
+        }
+        try (reader) {
+            readFrom(reader.stream(), chunk, offset, into);
+            return true;
+        } catch (IOException | RuntimeException e) {
+            readers.invalidate(chunk.name());
+            if (e instanceof InterruptedIOException || Thread.currentThread().isInterrupted()) {
+                throw e;
+            }
+            LOG.debug("Reopening chunk {} after a failed read", chunk.name(), e);
+            return false;
+        }
+    }
+
+    private void readFrom(HdfsDataInputStream in, ChunkName chunk, long offset, ByteBuf into) throws IOException {
+        int length = into.writableBytes();
         try {
-            return hdfs.open(tree.file(chunk));
+            long position = offset;
+            for (ByteBuffer part : into.nioBuffers(into.writerIndex(), length)) {
+                int count = part.remaining();
+                in.readFully(position, part);
+                position += count;
+            }
+            into.writerIndex(into.writerIndex() + length);
+        } catch (EOFException e) {
+            throw invalidOffset(chunk, offset + length, in.getVisibleLength());
+        } catch (BlockMissingException e) {
+            // Unavailable DataNodes cause the same exception, so check for corruption explicitly.
+            if (Stream.of(hdfs.getFileBlockLocations(tree.file(chunk), offset, length))
+                    .anyMatch(BlockLocation::isCorrupt)) {
+                throw new StorageException(
+                        Kind.CORRUPT,
+                        "all replicas of a block of chunk " + chunk.name() + " are corrupt; inspect it with hdfs fsck",
+                        e);
+            }
+            throw e;
+        }
+    }
+
+    private HdfsDataInputStream open(ChunkName chunk) throws IOException {
+        try {
+            return (HdfsDataInputStream) hdfs.open(tree.file(chunk));
         } catch (IOException e) {
             if (isAbsent(chunk, e)) {
                 throw notFound(chunk);
@@ -235,6 +274,8 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected long length(ChunkName chunk) throws IOException {
+        // The caller is about to index the file or to confirm damage, so its reads must see the same file.
+        readers.invalidate(chunk.name());
         return file(chunk).getLen();
     }
 
@@ -258,6 +299,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
             hdfs.delete(tree.file(chunk), false);
             tree.prune(chunk);
         }
+        readers.invalidate(chunk.name());
     }
 
     @Override
@@ -267,6 +309,7 @@ final class HdfsChunkStorage extends BlockingChunkStorage {
 
     @Override
     protected void closeBackend() {
+        readers.close();
         try {
             // Any files that are still open belong to stuck workers.
             hdfs.getClient().closeAllFilesBeingWritten(true);

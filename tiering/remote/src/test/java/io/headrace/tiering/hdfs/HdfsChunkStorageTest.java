@@ -176,4 +176,67 @@ final class HdfsChunkStorageTest extends ChunkStorageContract {
         hdfs.cluster().corruptReplica(0, blocks.get(0).getBlock());
         assertFails(Kind.CORRUPT, () -> chunks.read(name("a"), 0, 1_000));
     }
+
+    @Test
+    void readsChunkThatGrowsBetweenReads() {
+        TestChunkClient owner = newClient();
+        TestChunkClient other = newClient();
+        TestChunkClient.Writer writer = owner.create(name("a.rec"));
+        for (long offset = 0; offset < 2 * MIB; offset += 400_000) {
+            byte[] data = SeededBytes.of(1, offset, 400_000);
+            writer.write(offset, data);
+            assertThat(owner.read(name("a.rec"), offset, data.length)).isEqualTo(data);
+            assertThat(other.read(name("a.rec"), offset, data.length)).isEqualTo(data);
+        }
+        writer.seal();
+    }
+
+    @Test
+    void forgetsReaderOfDeletedChunk() {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 1_000));
+        chunks.read(name("a.rec"), 0, 1_000);
+        chunks.delete(name("a.rec"));
+        assertFails(Kind.NOT_FOUND, () -> chunks.read(name("a.rec"), 0, 1_000));
+    }
+
+    @Test
+    void readsRestoredChunkImmediately() throws IOException {
+        TestChunkClient chunks = newClient();
+        chunks.put(name("a.rec"), SeededBytes.of(1, 1_000));
+        chunks.put(name("b.rec"), SeededBytes.of(2, 1_000));
+        hdfs.client().rename(file(name("a.rec")), file(name("backup")));
+        hdfs.client().rename(file(name("b.rec")), file(name("a.rec")));
+        assertFails(Kind.CORRUPT, () -> chunks.read(name("a.rec"), 0, 1_000));
+
+        hdfs.client().rename(file(name("a.rec")), file(name("b.rec")));
+        hdfs.client().rename(file(name("backup")), file(name("a.rec")));
+        assertThat(chunks.read(name("a.rec"), 0, 1_000)).isEqualTo(SeededBytes.of(1, 1_000));
+    }
+
+    /** Uses a server's default sizes for chunks, blocks, flushes and fetches. */
+    @Test
+    void staysWithinBudgetOfNameNodeCalls() {
+        int chunkBytes = 128 * MIB;
+        int chunksPerGib = 8;
+        byte[] flush = SeededBytes.of(1, 4 * MIB);
+        URI defaults = URI.create("hdfs://" + hdfs.address() + "/chunks");
+        TestChunkClient owner = newClient(ChunkStorages.open(defaults, TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        TestChunkClient successor = newClient(ChunkStorages.open(defaults, TestChunkClient.LONG_TIMEOUT_OPTIONS));
+        long start = hdfs.clientCalls();
+        TestChunkClient.Writer writer = owner.create(name("a.rec"));
+        for (long offset = 0; offset < chunkBytes; offset += flush.length) {
+            writer.write(offset, flush);
+        }
+        writer.seal();
+        long written = hdfs.clientCalls();
+        for (long offset = 0; offset < chunkBytes; offset += 2 * MIB) {
+            successor.read(name("a.rec"), offset, 2 * MIB);
+        }
+
+        assertThat((written - start) * chunksPerGib).as("calls per GiB written").isBetween(1L, 500L);
+        assertThat((hdfs.clientCalls() - written) * chunksPerGib)
+                .as("calls per GiB read")
+                .isBetween(1L, 100L);
+    }
 }

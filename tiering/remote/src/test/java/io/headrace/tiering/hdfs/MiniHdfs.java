@@ -5,11 +5,19 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.apache.hadoop.hdfs.protocol.ClientProtocol;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants;
+import org.apache.hadoop.metrics2.AbstractMetric;
+import org.apache.hadoop.metrics2.MetricsRecord;
+import org.apache.hadoop.metrics2.impl.MetricsCollectorImpl;
+import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
 
 /** An in-process NameNode and DataNode on 127.0.0.1. The block size is 1 MiB, so that chunks span multiple blocks. */
 public final class MiniHdfs implements AutoCloseable {
@@ -89,5 +97,25 @@ public final class MiniHdfs implements AutoCloseable {
         var path = new org.apache.hadoop.fs.Path(directory);
         client().mkdirs(path);
         client().setQuota(path, HdfsConstants.QUOTA_DONT_SET, bytes);
+    }
+
+    /** Returns the number of calls that the NameNode has served for clients, apart from periodic lease renewals. */
+    long clientCalls() {
+        Set<String> counters = Stream.of(ClientProtocol.class.getMethods())
+                .map(method -> method.getName())
+                .filter(name -> !name.equals("renewLease"))
+                .map(name -> Character.toUpperCase(name.charAt(0)) + name.substring(1) + "NumOps")
+                .collect(Collectors.toSet());
+        MetricsCollectorImpl collector = new MetricsCollectorImpl();
+        DefaultMetricsSystem.instance()
+                .getSource("RpcDetailedActivityForPort" + cluster.getNameNodePort())
+                .getMetrics(collector, true);
+        long calls = 0;
+        for (MetricsRecord record : collector.getRecords()) {
+            for (AbstractMetric metric : record.metrics()) {
+                calls += counters.contains(metric.name()) ? metric.value().longValue() : 0;
+            }
+        }
+        return calls;
     }
 }
