@@ -84,6 +84,11 @@ public abstract class ForwardingTurn<C, R> implements Turn<C, R> {
     }
 
     @Override
+    public long localLogBytes() {
+        return turn.localLogBytes();
+    }
+
+    @Override
     public @Nullable ByteBuf frame(long frame) {
         return turn.frame(frame);
     }

@@ -53,6 +53,7 @@ final class FrameCache {
     private final Map<Long, ByteBuf> read = new LinkedHashMap<>(16, 0.75f, true);
     private long readBytes;
     private long tailBytes;
+    private long loadedBytes;
     private long ticksSinceWrite;
     private long ticksSinceLoad;
     private long ticksSinceRead;
@@ -141,6 +142,7 @@ final class FrameCache {
     void addRead(long frame, ByteBuf bytes) {
         ByteBuf previous = read.put(frame, bytes);
         readBytes += bytes.readableBytes();
+        loadedBytes += bytes.readableBytes();
         if (previous != null) {
             readBytes -= previous.readableBytes();
             previous.release();
@@ -148,6 +150,11 @@ final class FrameCache {
         ticksSinceLoad = 0;
         ticksSinceRead = 0;
         trimRead(Math.max(readLimit(), bytes.readableBytes()));
+    }
+
+    /** Returns the current size limit of the tail cache in bytes. */
+    long tailLimit() {
+        return tailShare.limit();
     }
 
     /** Returns the current size limit of the read cache in bytes, which is enough for at least two reads. */
@@ -189,6 +196,11 @@ final class FrameCache {
             }
         }
         return null;
+    }
+
+    /** Returns the total size of the frames that have been read from the log. */
+    long loadedBytes() {
+        return loadedBytes;
     }
 
     long bytes() {

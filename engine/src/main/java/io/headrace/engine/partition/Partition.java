@@ -217,6 +217,11 @@ public final class Partition<C, R> {
         return cache.bytes();
     }
 
+    /** Returns the bytes that this owner has read back from the log since recovery, for flushes and for readers. */
+    public long readBackBytes() {
+        return cache.loadedBytes();
+    }
+
     /** See {@link StateMachine#heapUsage}. */
     public double heapUsage() {
         return machine.heapUsage();

@@ -256,6 +256,11 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     }
 
     @Override
+    public long localLogBytes() {
+        return partition.options.soleOwner() ? Long.MAX_VALUE : partition.cache.tailLimit();
+    }
+
+    @Override
     public @Nullable ByteBuf frame(long frame) {
         ByteBuf open = current().frames.view(frame);
         return open != null ? open : partition.cache.get(frame);

@@ -85,6 +85,14 @@ public interface Turn<C, R> {
     long reclaimBelow();
 
     /**
+     * Returns about how many bytes can be logged after a frame before it has to be read back from other machines, or
+     * {@link Long#MAX_VALUE} if the log is local.
+     */
+    default long localLogBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /**
      * Returns a frame's bytes, or null if the frame must first be loaded with {@link #executeWhenLoaded}. Offsets match
      * those passed to {@link StateMachine#apply}. The caller must retain the buffer to use it after the turn.
      */

@@ -22,6 +22,7 @@ public enum Metric {
 
     LOG_APPEND_SECONDS(Type.HISTOGRAM, "Latency from submitting a frame to the log until it is durable"),
     LOG_APPENDED_BYTES(Type.COUNTER, "Frame bytes appended to the log", "partition"),
+    LOG_READ_BACK_BYTES(Type.COUNTER, "Frame bytes read back from the log after leaving the cache", "partition"),
     LOG_PENDING_FRAMES(Type.GAUGE, "Frames in flight to the log", "partition"),
     LOG_PENDING_BYTES(Type.GAUGE, "Frame bytes in flight to the log", "partition"),
     LOG_DISK_FREE_BYTES(Type.GAUGE, "Free space on the log disk, if the log is local"),
@@ -31,6 +32,7 @@ public enum Metric {
     STORE_RECEIVED_BYTES(Type.COUNTER, "Bytes received by the segment store"),
     STORE_SENT_BYTES(Type.COUNTER, "Bytes sent by the segment store"),
     STORE_PAUSES(Type.COUNTER, "Number of times a connection was paused for backpressure"),
+    STORE_APPEND_DELAY_SECONDS(Type.COUNTER, "Time that connections waited so that tiering could keep pace"),
     STORE_APPENDS(Type.COUNTER, "Append blocks received from clients"),
     STORE_EVENTS(Type.COUNTER, "Events received from clients"),
     STORE_APPENDED_BYTES(Type.COUNTER, "Event bytes received from clients"),

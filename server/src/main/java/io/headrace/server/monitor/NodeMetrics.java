@@ -51,6 +51,7 @@ public final class NodeMetrics {
         samples.add(Metric.PARTITION_OPEN_ATTEMPTS, sample.attempts(), name);
         samples.add(Metric.PARTITION_RECOVERY_SECONDS, sample.recoveryNanos() / NANOS_PER_SECOND, name);
         samples.add(Metric.PARTITION_HELD_OUTPUTS, sample.heldOutputs(), name);
+        samples.add(Metric.LOG_READ_BACK_BYTES, sample.readBackBytes(), name);
         samples.add(Metric.PARTITION_CACHE_BYTES, sample.cacheBytes(), name);
         if (!NodePartitions.isSegmentsPartition(name)) {
             samples.add(Metric.PARTITION_HEAP_RATIO, sample.heapUsage(), name);
@@ -83,6 +84,7 @@ public final class NodeMetrics {
             samples.add(Metric.STORE_RECEIVED_BYTES, store.bytesReceived());
             samples.add(Metric.STORE_SENT_BYTES, store.bytesSent());
             samples.add(Metric.STORE_PAUSES, store.pauses());
+            samples.add(Metric.STORE_APPEND_DELAY_SECONDS, store.appendDelayMillis() / MILLIS_PER_SECOND);
             samples.add(Metric.STORE_APPENDS, store.appends());
             samples.add(Metric.STORE_EVENTS, store.events());
             samples.add(Metric.STORE_APPENDED_BYTES, store.appendedBytes());

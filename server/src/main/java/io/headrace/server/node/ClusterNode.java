@@ -50,6 +50,7 @@ import io.headrace.server.storage.ClusterStorage;
 import io.headrace.server.storage.DataDirectory;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.server.storage.NodeFile;
+import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
@@ -223,9 +224,11 @@ public final class ClusterNode {
                 new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
         wire.setSessionRenewalCondition(
                 () -> registry.isConnected() && all.state.view().featureLevel().supports(FeatureLevel.SESSION_LEASES));
-        vertx.setPeriodic(
-                BACKPRESSURE_CHECK_MILLIS,
-                id -> wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace)));
+        WriteRateController rate = new WriteRateController(PartitionMemory.tailCacheBytes(settings), System.nanoTime());
+        vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> {
+            wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace));
+            wire.setAppendRateLimit(rate.update(tier2.flushProgress(), System.nanoTime()));
+        });
         ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);
         HealthReporter health =
                 new HealthReporter(host, wire.counters(), Optional.empty(), tier2, Optional.of(monitor));

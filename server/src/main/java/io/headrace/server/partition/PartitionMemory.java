@@ -32,7 +32,7 @@ public final class PartitionMemory {
      */
     public static PartitionOptions options(Settings settings, boolean soleOwner) {
         long cache = Server.cacheBytes(settings);
-        long tail = cache / 3 * 2;
+        long tail = tailCacheBytes(settings);
         long read = cache / 6;
         long rows = Runtime.getRuntime().maxMemory() / 8;
         PartitionOptions defaults = PartitionOptions.DEFAULT;
@@ -47,6 +47,11 @@ public final class PartitionMemory {
                 Math.min(defaults.checkpointRowBytes(), rows),
                 defaults.checkpointMillis(),
                 soleOwner);
+    }
+
+    /** Returns the memory for the newest frames of all partitions, in bytes. */
+    public static long tailCacheBytes(Settings settings) {
+        return Server.cacheBytes(settings) / 3 * 2;
     }
 
     /** Creates the heap limits for segments. */

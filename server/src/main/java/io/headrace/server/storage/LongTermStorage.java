@@ -7,6 +7,7 @@ import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.tier.FlushProgress;
 import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
@@ -315,6 +316,11 @@ CompressionPolicy compression = compresses && journal.isPresent() ? new Compress
         long waiting =
                 partitions.values().stream().mapToLong(TierStatus::backlogBytes).sum();
         return limiter.shouldPause(waiting, this::problem) || otherCondition.getAsBoolean();
+    }
+
+    /** Returns the combined progress of all partitions. */
+    public FlushProgress flushProgress() {
+        return partitions.values().stream().map(TierStatus::progress).reduce(FlushProgress.NONE, FlushProgress::plus);
     }
 
     /** Returns the status of each partition. */

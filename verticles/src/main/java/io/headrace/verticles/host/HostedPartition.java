@@ -40,6 +40,7 @@ public final class HostedPartition<C, R> {
      * @param committedFrame the latest frame whose effects may be visible
      * @param heldOutputs the number of replies and other outputs waiting for the log
      * @param cacheBytes the memory held by the frame caches
+     * @param readBackBytes see {@link Partition#readBackBytes}
      * @param heapUsage the used fraction of the heap allowed for the partition's state; 0 if not measured
      * @param attempts the number of attempts to open the partition
      * @param recoveryNanos the duration of the last recovery; 0 before the first one completes
@@ -50,11 +51,12 @@ public final class HostedPartition<C, R> {
             long committedFrame,
             int heldOutputs,
             long cacheBytes,
+            long readBackBytes,
             double heapUsage,
             int attempts,
             long recoveryNanos,
             String checkpointProblem) {
-        static final Sample NONE = new Sample(0, 0, 0, 0, 0, 0, "");
+        static final Sample NONE = new Sample(0, 0, 0, 0, 0, 0, 0, "");
     }
 
     /**
@@ -220,11 +222,12 @@ public final class HostedPartition<C, R> {
         }
         usage = new Usage(metered.busyNanos(), commandBytes);
         sample = current == null
-                ? new Sample(0, 0, 0, 0, attempts, recoveryNanos, "")
+                ? new Sample(0, 0, 0, 0, 0, attempts, recoveryNanos, "")
                 : new Sample(
                         current.committedFrame(),
                         current.heldOutputs(),
                         current.cacheBytes(),
+                        current.readBackBytes(),
                         current.heapUsage(),
                         attempts,
                         recoveryNanos,

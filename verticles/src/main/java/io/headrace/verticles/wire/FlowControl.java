@@ -26,11 +26,15 @@ final class FlowControl {
     private final ByteBudget requestBytes;
     private final ByteBudget unsent;
     private final PartialFrameTracker partialFrame;
+    private final AppendRateLimiter.Share appendRate;
     private int requests;
     private int reads;
 
     /** Whether the next command is a write that must wait while the node has paused writes. */
     private boolean isWriteNext;
+
+    /** Whether writes wait for the node's append rate limit. */
+    private boolean isRateLimited;
 
     /** The principal's quota usage; null until the principal is identified. */
     private @Nullable PrincipalUsage usage;
@@ -52,6 +56,7 @@ final class FlowControl {
         this.context = context;
         this.socket = socket;
         this.parse = parse;
+        this.appendRate = node.appendRate().newShare();
         this.requestBytes = node.requestBytes().confinedChild(options.requestBytes());
         this.unsent = node.unsent().child(options.unsentBytes());
         this.partialFrame = new PartialFrameTracker(node, System.nanoTime());
@@ -105,7 +110,24 @@ final class FlowControl {
     }
 
     private boolean isWriteBlocked() {
-        return isWriteNext && node.writesPaused();
+        return isWriteNext && writesPaused();
+    }
+
+    boolean writesPaused() {
+        return isRateLimited || node.writesPaused();
+    }
+
+    /** Counts an append against the node's rate limit, which may delay the next write. */
+    void onAppendSubmitted(int bytes) {
+        long millis = appendRate.charge(bytes);
+        if (millis > 0 && !isRateLimited) {
+            isRateLimited = true;
+            node.counters().appendDelayMillis.add(millis);
+            context.owner().setTimer(millis, id -> {
+                isRateLimited = false;
+                resumeIfPossible();
+            });
+        }
     }
 
     /** Charges this connection to a principal's quota. */

@@ -191,7 +191,7 @@ final class WireConnection {
                     ProtocolDetector.describe(type, length, node.options().controllerPort()));
         }
         FrameHeader.checkPayloadLength(length);
-        flow.setWriteNext(node.writesPaused() && writers.isWrite(type, received));
+        flow.setWriteNext(flow.writesPaused() && writers.isWrite(type, received));
         if (flow.isWriteNext() || received.readableBytes() - FrameHeader.BYTES < length) {
             return false;
         }

@@ -15,6 +15,7 @@ public final class WireCounters {
     final LongAdder bytesReceived = new LongAdder();
     final LongAdder bytesSent = new LongAdder();
     final LongAdder pauses = new LongAdder();
+    final LongAdder appendDelayMillis = new LongAdder();
     final LongAdder appends = new LongAdder();
     final LongAdder events = new LongAdder();
     final LongAdder appendedBytes = new LongAdder();
@@ -85,5 +86,10 @@ public final class WireCounters {
     /** Returns the number of times a connection was paused because it reached a limit. */
     public long pauses() {
         return pauses.sum();
+    }
+
+    /** Returns the total time for which the append rate limit has delayed connections, in milliseconds. */
+    public long appendDelayMillis() {
+        return appendDelayMillis.sum();
     }
 }

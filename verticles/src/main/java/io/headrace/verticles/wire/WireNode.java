@@ -41,6 +41,7 @@ public final class WireNode {
     private final ByteBudget partialFrames;
     private final ByteBudget exemption = new ByteBudget(1);
     private final ByteBudget unsent;
+    private final AppendRateLimiter appendRate = new AppendRateLimiter(System::nanoTime);
     private volatile boolean writesPaused;
     private volatile TransitPolicy transit = TransitPolicy.NONE;
     private volatile BooleanSupplier sessionRenewalCondition = () -> true;
@@ -81,6 +82,19 @@ public final class WireNode {
 
     boolean writesPaused() {
         return writesPaused;
+    }
+
+    /**
+     * Limits the total append rate by briefly pausing the writes of connections that append more than 1 MiB/s.
+     *
+     * @param bytesPerSecond the limit, or 0 for none
+     */
+    public void setAppendRateLimit(long bytesPerSecond) {
+        appendRate.setLimit(bytesPerSecond);
+    }
+
+    AppendRateLimiter appendRate() {
+        return appendRate;
     }
 
     /** Sets the policy for deferring writer setups and reads while partitions move between nodes. */

@@ -214,6 +214,7 @@ final class WireWriterManager {
         WireWriterSession.InFlightAppend inFlight = writer.trackAppend(append, buffers);
         buffers = new RetainedBuffers();
         connection.flow().requestBytes().reserve(inFlight.cost());
+        connection.flow().onAppendSubmitted(append.data().readableBytes());
         batcher.add(
                 writer.partition(),
                 owner,

@@ -370,4 +370,18 @@ final class FlowControlTest {
             client.append(WRITER, 1, 1, new byte[BLOCK], ID).read(DataAppended.class);
         }
     }
+
+    @Test
+    void storesAllAppendsOfRateLimitedWriter() {
+        store.node.setAppendRateLimit(MIB);
+        try (WireClient client = writer(WRITER, SEGMENT)) {
+            long start = System.nanoTime();
+            for (int event = 1; event <= 3; event++) {
+                client.append(WRITER, event, 1, new byte[MIB / 2], ID);
+            }
+            awaitAcknowledgement(client, 3);
+            assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)).isGreaterThanOrEqualTo(500);
+            assertThat(store.node.counters().appendDelayMillis()).isEqualTo(750);
+        }
+    }
 }

@@ -26,6 +26,7 @@ final class FlushQueue {
     private static final int SEGMENTS_PER_RETENTION_STEP = 4;
 
     private final TierOptions options;
+    private final EarlyFlushPolicy earlyFlush;
 
     /** Queued segments, oldest data first. */
     private final NavigableSet<FlushPipeline> regular = oldestFirst();
@@ -36,8 +37,9 @@ final class FlushQueue {
     /** Segments to flush early, for example because of their size. May contain stale entries. */
     private final Deque<FlushPipeline> expedited = new ArrayDeque<>();
 
-    FlushQueue(TierOptions options) {
+    FlushQueue(TierOptions options, EarlyFlushPolicy earlyFlush) {
         this.options = options;
+        this.earlyFlush = earlyFlush;
     }
 
     private static NavigableSet<FlushPipeline> oldestFirst() {
@@ -49,6 +51,7 @@ final class FlushQueue {
         pipeline.step = Step.QUEUED;
         pipeline.oldestFrame = pipeline.findOldestFrame();
         (pipeline.delayed ? delayed : regular).add(pipeline);
+        earlyFlush.add(pipeline);
     }
 
     void remove(FlushPipeline pipeline) {
@@ -107,6 +110,7 @@ final class FlushQueue {
         boolean isDue = oldest != null
                 && (isBacklogHigh
                         || oldest.oldestFrame < reclaimBelow
+                        || earlyFlush.isDue(oldest, now)
                         || isOld(oldest.pendingSince, now, millis, queue.size()));
         return isDue ? oldest : null;
     }

@@ -48,6 +48,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     private final CopyBufferPool copyPool;
     private final BufferGatherer gatherer;
     private final OpenChunkManager chunks;
+    private final EarlyFlushPolicy earlyFlush;
     private final Backoff backoff = ChunkStorageAdapter.newBackoff();
 
     /** Pipelines with data to flush. */
@@ -69,6 +70,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     private int inFlight;
 
     private long bytesInFlight;
+    private long flushedBytes;
 
     /** @param sealListener called with the segment whenever one of its chunks is sealed */
     StorageWriter(
@@ -92,7 +94,8 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         this.copyPool = new CopyBufferPool(allocator, tier.budgets().copies());
         this.gatherer = new BufferGatherer(allocator, copyPool::buffer);
         this.chunks = new OpenChunkManager(state, limits, openChunks, access, recent, sealListener, this);
-        this.queue = new FlushQueue(options);
+        this.earlyFlush = new EarlyFlushPolicy(options);
+        this.queue = new FlushQueue(options, earlyFlush);
     }
 
     /** Schedules a flush after an append. */
@@ -141,6 +144,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             return;
         }
         pipelines.release(pipeline);
+        earlyFlush.remove(pipeline);
         pipeline.segmentRemoved = true;
         switch (pipeline.step) {
             case IDLE -> {}
@@ -200,7 +204,12 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         return oldest;
     }
 
+    FlushProgress progress() {
+        return new FlushProgress(state.appendedBytes(), flushedBytes, earlyFlush.waitingBytes());
+    }
+
     void tick(Turn<SegmentCommand, SegmentReply> turn) {
+        earlyFlush.resize(turn.localLogBytes(), access.readableBeforeSeal());
         for (FlushPipeline idle = chunks.nextToSeal(turn.now()); idle != null; idle = chunks.nextToSeal(turn.now())) {
             chunks.seal(idle, turn);
             if (idle.step == Step.IDLE) {
@@ -446,6 +455,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
 
     @Override
     public void onWritten(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
+        flushedBytes += pipeline.bytesInFlight;
         onCallCompleted(pipeline);
         backoff.reset();
         if (pipeline.segmentRemoved) {
@@ -482,6 +492,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
 
     /** Marks a pipeline as idle, and releases it unless it has an open chunk. */
     private void markIdle(FlushPipeline pipeline) {
+        earlyFlush.remove(pipeline);
         pipeline.step = Step.IDLE;
         if (pipeline.chunk == null) {
             pipelines.release(pipeline);

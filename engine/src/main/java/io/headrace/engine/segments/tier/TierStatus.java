@@ -22,6 +22,7 @@ public record TierStatus(
         long logBytes,
         long backlogBytes,
         long waitingMillis,
+        FlushProgress progress,
         int chunks,
         boolean isDeleting,
         long hits,
@@ -45,5 +46,6 @@ public record TierStatus(
         NONE
     }
 
-    public static final TierStatus NEW = new TierStatus(State.STARTING, 0, 0, 0, 0, true, 0, 0, "", List.of());
+    public static final TierStatus NEW =
+            new TierStatus(State.STARTING, 0, 0, 0, FlushProgress.NONE, 0, true, 0, 0, "", List.of());
 }

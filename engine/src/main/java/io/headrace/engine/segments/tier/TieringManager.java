@@ -254,6 +254,7 @@ writer.tick(turn);
                 state.logBytes(),
                 state.backlogBytes(),
                 now - writer.oldestPendingMillis(now),
+                writer.progress(),
                 (int) Math.min(state.chunks().count(), Integer.MAX_VALUE),
                 garbageCollector.isBusy(),
                 fetcher.hits(),

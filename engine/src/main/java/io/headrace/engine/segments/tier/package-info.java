@@ -15,6 +15,9 @@
  *       to other segments, because the log is retained from the oldest unflushed data onward. Transactions wait longer,
  *       since most are merged first. Each write includes the log positions of its data, so that a storage on
  *       the journal's disk can refer to them instead of copying. The result is an ordinary chunk to this package.
+ *   <li><b>Keeping pace.</b> Reading frames back from bookies slows tiering just when it is behind. In a cluster,
+ *       {@code EarlyFlushPolicy} therefore makes data due before it is evicted, and the node slows its fastest writers
+ *       while {@code FlushProgress} shows that such data accumulates.
  *   <li><b>Flush order.</b> The oldest data is flushed first, since it prevents log truncation. If it has been evicted,
  *       flushes alternate between it and data still in memory. Otherwise, under sustained load, all data would have to
  *       be read back from the log.
