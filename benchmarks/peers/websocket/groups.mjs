@@ -10,7 +10,7 @@ const WARM_UP_SECONDS = 45
 const SECONDS = 30
 
 const [home, data, largest = 500] = process.argv.slice(2)
-const server = await startHeadrace(home, data, 2)
+const server = await startHeadrace(home, data)
 const { host } = new URL(server.health)
 let failures = 0
 

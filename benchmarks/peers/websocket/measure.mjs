@@ -11,6 +11,7 @@ import { countEvents, startHeadrace, startNats } from './servers.mjs'
 
 const [work, rounds, home, baseline] = process.argv.slice(2)
 const WARM_UP_MILLIS = 8_000
+const FIRST_WARM_UP_MILLIS = 20_000
 const MEASURE_MILLIS = 4_000
 const BATCH = 100
 const WINDOW = 5_000
@@ -68,22 +69,31 @@ async function fanOut(server, subscribers, segments) {
   }
 }
 
-async function measurePublishing(server, record) {
-  await server.create('published', 1)
+/** Publishes as fast as the server acknowledges. The messages of one refill share a system call, so that the client keeps up. */
+async function measurePublishing(server, record, eventsPerMessage, warmUpMillis) {
+  const stream = `s${streams++}`
+  await server.create(stream, 1)
   let sent = 0
   let acknowledged = 0
   const fill = () => {
-    for (; sent - acknowledged < WINDOW; sent += BATCH) publisher.publish(BATCH)
+    for (; sent - acknowledged < WINDOW; sent += BATCH) {
+      publisher.socket._socket.cork()
+      for (let count = 0; count < BATCH; count += eventsPerMessage) publisher.publish(eventsPerMessage)
+      publisher.socket._socket.uncork()
+    }
   }
-  const publisher = await server.publisher('published', count => {
+  const publisher = await server.publisher(stream, count => {
     acknowledged += count
     fill()
   })
   fill()
-  await sleep(WARM_UP_MILLIS)
-  const [before, start] = [acknowledged, performance.now()]
+  await sleep(warmUpMillis)
+  const [before, start, cpu] = [acknowledged, performance.now(), cpuMicros(server)]
   await sleep(MEASURE_MILLIS)
-  record('Acknowledged publishes on one socket (1,000/s)', (acknowledged - before) / (performance.now() - start))
+  const count = acknowledged - before
+  const name = `Publishing on one socket, ${eventsPerMessage} per message`
+  record(`${name}: acknowledged events (1,000/s)`, count / (performance.now() - start))
+  record(`${name}: server CPU per event (µs)`, (cpuMicros(server) - cpu) / count)
   publisher.socket.terminate()
 }
 
@@ -124,9 +134,9 @@ async function measureTenThousand(server, record) {
 
 const data = `${work}/data`
 const servers = {
-  Headrace: () => startHeadrace(home, data, 2),
+  Headrace: () => startHeadrace(home, data),
   'NATS JetStream': () => startNats(data),
-  ...(baseline && { Baseline: () => startHeadrace(baseline, data, 1) })
+  ...(baseline && { Baseline: () => startHeadrace(baseline, data) })
 }
 const results = {}
 process.setMaxListeners(0)
@@ -139,9 +149,12 @@ for (let round = 0; round < rounds; round++) {
       results[measurement][name] = [...(results[measurement][name] ?? []), value].sort((a, b) => a - b)
     }
     const server = await start()
-    await measurePublishing(server, record)
-    await measureDelivery(server, record)
-    if (name === 'Headrace') await measureTenThousand(server, record)
+    await measurePublishing(server, record, 1, FIRST_WARM_UP_MILLIS)
+    if (process.env.ONLY !== 'single') {
+      await measurePublishing(server, record, BATCH, WARM_UP_MILLIS)
+      await measureDelivery(server, record)
+      if (name === 'Headrace') await measureTenThousand(server, record)
+    }
     server.child.kill('SIGKILL')
     await once(server.child, 'exit')
     rmSync(data, { recursive: true })

@@ -52,8 +52,7 @@ export function request(socket, message, expected) {
   })
 }
 
-/** @param version the subprotocol version; servers without version 2 cannot publish batches either */
-export async function startHeadrace(home, data, version) {
+export async function startHeadrace(home, data) {
   const { child, address } = await launch(
     `${home}/headrace`,
     ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0'],
@@ -67,7 +66,7 @@ export async function startHeadrace(home, data, version) {
     })
     if (!response.ok) throw new Error(await response.text())
   }
-  const connect = () => open(`ws://${address}/v1/socket`, `headrace.json.v${version}`)
+  const connect = () => open(`ws://${address}/v1/socket`, 'headrace.json.v2')
   await post('scopes', { scopeName: 'bench' })
   return {
     child,
@@ -93,7 +92,7 @@ export async function startHeadrace(home, data, version) {
         socket,
         publish(count) {
           const events = Array.from({ length: count }, () => `"key":"k${sent++ % 1000}","text":"${PAYLOAD}"}`)
-          if (version === 1) events.forEach(event => socket.send(start + event))
+          if (count === 1) socket.send(start + events[0])
           else socket.send(`${start}"events":[{${events.join(',{')}]}`)
         }
       }

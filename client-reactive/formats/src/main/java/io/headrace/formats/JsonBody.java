@@ -48,6 +48,10 @@ public final class JsonBody {
     }
 
     public String text(String name) {
+        // The conversions of getValue cost several slow interface checks, and parsed text needs none.
+        if (json.getMap().get(name) instanceof String parsed) {
+            return parsed;
+        }
         if (json.getValue(name) instanceof String text) {
             return text;
         }
@@ -75,7 +79,7 @@ public final class JsonBody {
 
     /** Returns a boolean field, or false if it is absent. */
     public boolean flag(String name) {
-        if (json.getValue(name, false) instanceof Boolean flag) {
+        if (json.getMap().getOrDefault(name, false) instanceof Boolean flag) {
             return flag;
         }
         throw ProblemException.badField(path + name, "must be true or false");

@@ -25,7 +25,7 @@ public final class Channels {
     private static final String IDLE = "idle";
 
     /** The pipeline name of the Vert.x handler, which is last in the pipeline. */
-    private static final String HANDLER = "handler";
+    static final String HANDLER = "handler";
 
     private static final int LINGER_IDLE_SECONDS = 1;
 

@@ -50,6 +50,11 @@ public final class SocketMessage {
 
     private final byte @Nullable [] event;
 
+    /** Validated on first use, because sequencing, authorization and handling all need them. */
+    private @Nullable SocketOp validOp;
+
+    private @Nullable StreamName validStream;
+
     private SocketMessage(JsonBody body, @Nullable SocketOp binaryOp, byte @Nullable [] event) {
         this.body = body;
         this.binaryOp = binaryOp;
@@ -100,6 +105,13 @@ public final class SocketMessage {
     }
 
     public SocketOp op() {
+        if (validOp == null) {
+            validOp = parseOp();
+        }
+        return validOp;
+    }
+
+    private SocketOp parseOp() {
         SocketOp op = binaryOp;
         if (op != null) {
             if (body.has("op") || body.has(EventJson.TEXT) || body.has(EventJson.BASE64)) {
@@ -124,7 +136,10 @@ public final class SocketMessage {
     }
 
     public StreamName stream() {
-        return stream("stream", body.text("stream"));
+        if (validStream == null) {
+            validStream = stream("stream", body.text("stream"));
+        }
+        return validStream;
     }
 
     private static StreamName stream(String field, String name) {

@@ -143,4 +143,26 @@ final class BatchPublishTest extends GatewayTest {
             assertThat(response.body()).contains("x is not a known query parameter");
         }
     }
+
+    @Test
+    void keepsOrderAndSeparateResultsOfPipelinedMessages() throws Exception {
+        createStream("a", 1);
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            for (int i = 0; i < 300; i += 3) {
+                peer.send(message("publish", "single")
+                                .put("stream", scope + "/a")
+                                .put("text", Integer.toString(i)))
+                        .send(message("publish", "invalid")
+                                .put("stream", scope + "/a")
+                                .put("tombstone", true))
+                        .send(batch(i + 1, 2));
+            }
+            for (int i = 0; i < 300; i++) {
+                JsonObject response = peer.nextJson();
+                assertThat(response.getString("op"))
+                        .isEqualTo(response.getString("id").equals("invalid") ? "error" : "published");
+            }
+        }
+        assertThat(stored()).isEqualTo(IntStream.range(0, 300).boxed().toList());
+    }
 }

@@ -6,12 +6,16 @@ import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.client.Event;
+import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 
 /** The view of a WebSocket connection used by its request handlers. */
 public interface SocketPeer extends MemberPeer {
     SocketFormat format();
+
+    @Override
+    Channel channel();
 
     /** Sends a frame. The future completes when the frame no longer occupies memory. */
     Future<Void> send(SocketFrame frame);

@@ -15,16 +15,21 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ProblemException;
+import io.headrace.verticles.vertx.FlushBatcher;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -38,6 +43,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private final ProducerDispatcher producers;
     private final ByteBudget budget;
     private final SocketTransactionHandler transactions;
+    private final Vertx vertx;
+    private final FlushBatcher responses;
+
+    /** The writes of single events that have been admitted during the current socket read. */
+    private final Deque<Runnable> collected = new ArrayDeque<>(0);
 
     /** Least recently used first. */
     private final Set<Name> claimed = new LinkedHashSet<>();
@@ -55,6 +65,8 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         this.publisher = publisher;
         this.producers = producers;
         this.budget = budget;
+        this.vertx = context.owner();
+        this.responses = FlushBatcher.install(peer.channel());
         this.transactions = new SocketTransactionHandler(peer, context, publisher);
     }
 
@@ -122,7 +134,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             return publishNumbered(id, bytes, name, message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            return store(id, bytes, () -> publisher
+            return store(id, bytes, this::collect, () -> publisher
                     .publish(stream, event)
                     .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
         }
@@ -152,15 +164,42 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                         : transactions.abort(id, transaction));
     }
 
-    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
+    /**
+     * Starts a write together with the others from the same socket read. Otherwise, the client's event loop would wake up and
+     * send an append for every few messages. Each event remains a separate write, with its own result.
+     */
+    private void collect(Runnable write) {
+        if (collected.isEmpty()) {
+            vertx.runOnContext(nothing -> startCollected());
+        }
+        collected.add(write);
+    }
+
+    private void startCollected() {
+        while (!collected.isEmpty()) {
+            collected.remove().run();
+        }
+    }
+
+    private void startAfterCollected(Runnable write) {
+        startCollected();
+        write.run();
+    }
+
     private Future<?> store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
+        return store(id, messageBytes, this::startAfterCollected, operation);
+    }
+
+    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
+    private Future<?> store(String id, int messageBytes, Executor starter, Supplier<Future<JsonObject>> operation) {
         int bytes = messageBytes + GatewayPublisher.EVENT_OVERHEAD;
         Promise<Void> responded = Promise.promise();
         peer.addInFlight(bytes);
         peer.setAwaitingCapacity(true);
         budget.reserve(bytes, () -> {
-            invokeSafely(operation).onComplete(done -> {
+            starter.execute(() -> invokeSafely(operation).onComplete(done -> {
                 budget.release(bytes);
+                responses.hold();
                 if (done.succeeded()) {
                     peer.respond(done.result());
                 } else {
@@ -168,7 +207,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                 }
                 peer.addInFlight(-bytes);
                 responded.complete();
-            });
+            }));
             peer.setAwaitingCapacity(false);
         });
         return responded.future();
@@ -177,7 +216,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private static Future<JsonObject> invokeSafely(Supplier<Future<JsonObject>> operation) {
         try {
             return operation.get();
-        } catch (ProblemException | IllegalArgumentException e) {
+        } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
     }
@@ -224,6 +263,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     /** Releases transactions and producers after the connection has closed. */
     void close() {
+        startCollected();
         transactions.close();
         producers.releaseAll(this, claimed);
     }

@@ -541,7 +541,7 @@ public final class SocketSession implements SocketPeer {
         }
         isHandling = true;
         try {
-            while (!isFull() && !isHandlingSuspended()) {
+            while (!(pendingMessages.isEmpty() && sequencer.isEmpty()) && !isFull() && !isHandlingSuspended()) {
                 if (!sequencer.runDeferred()) {
                     if (pendingMessages.isEmpty() || sequencer.isFull()) {
                         break;
