@@ -16,9 +16,11 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.disposables.Disposable;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -57,7 +59,7 @@ public final class ConsumerBenchmark {
     private static void fill(String name, StreamFormat format, int events) {
         client.administration().createStream(stream(name), StreamConfiguration.fixed(1).withFormat(format)).blockingGet();
         client.writer(stream(name), Serializers.utf8())
-                .writeAll(Flowable.range(0, events).map(i -> i % KEYS + " " + "x".repeat(96)), event -> event.substring(0, event.indexOf(' ')))
+                .writeAll(Flowable.range(0, events).map(i -> i % KEYS + " " + randomText(96)), event -> event.substring(0, event.indexOf(' ')))
                 .andThen(client.administration().sealStream(stream(name)))
                 .blockingAwait();
     }
@@ -146,5 +148,11 @@ public final class ConsumerBenchmark {
             TimeUnit.MILLISECONDS.sleep(10);
         }
         return (System.nanoTime() - start) / 1e9;
+    }
+
+    private static String randomText(int length) {
+        byte[] bytes = new byte[length * 3 / 4];
+        ThreadLocalRandom.current().nextBytes(bytes);
+        return Base64.getEncoder().encodeToString(bytes);
     }
 }

@@ -24,7 +24,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /**
  * Benchmark driver for the Kafka client. See {@link BenchmarkRunner} for the arguments. If the system property
  * {@code flush} is true, each request is synced to disk before it is acknowledged. Otherwise flushing is left to the
- * OS, which is Kafka's default.
+ * OS, which is Kafka's default. The property {@code compression} sets the producers' codec.
  */
 public final class KafkaClientDriver implements BenchmarkDriver {
     private static final int MAX_BYTES = 2 << 20;
@@ -103,6 +103,7 @@ public final class KafkaClientDriver implements BenchmarkDriver {
         Map<String, Object> settings = Map.of(
                 "bootstrap.servers", address,
                 "acks", "all",
+                "compression.type", System.getProperty("compression", "none"),
                 "linger.ms", lingerMillis,
                 "batch.size", 1 << 20,
                 "buffer.memory", 64 << 20,

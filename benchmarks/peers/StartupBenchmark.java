@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -26,7 +27,7 @@ public final class StartupBenchmark implements AutoCloseable {
     private static final int FILES_PER_STEP = 256;
 
     /** With their 8-byte headers, one event per stream fills a scaled journal file, and 32 events fill a scaled chunk. */
-    private static final byte[] EVENT = new byte[3_840 - 8];
+    private static final int EVENT_BYTES = 3_840 - 8;
 
     private static final String SCOPE = "startup";
     private static final List<StreamName> STREAMS = IntStream.range(0, 16).mapToObj(i -> new StreamName(SCOPE, "s" + i)).toList();
@@ -114,7 +115,7 @@ public final class StartupBenchmark implements AutoCloseable {
     private void append(List<StreamName> streams, int events) {
         List<EventWriter<byte[]>> writers = streams.stream().map(this::writer).toList();
         for (int i = 0; i < events; i++) {
-            Flowable.fromIterable(writers).flatMapSingle(writer -> writer.write("key", EVENT)).ignoreElements().blockingAwait();
+            Flowable.fromIterable(writers).flatMapSingle(writer -> writer.write("key", randomEvent())).ignoreElements().blockingAwait();
         }
     }
 
@@ -150,5 +151,12 @@ public final class StartupBenchmark implements AutoCloseable {
         client.close();
         server.destroy();
         server.waitFor();
+    }
+
+    /** Compressible events would be copied to chunks instead of retaining their journal files. */
+    private static byte[] randomEvent() {
+        byte[] event = new byte[EVENT_BYTES];
+        ThreadLocalRandom.current().nextBytes(event);
+        return event;
     }
 }

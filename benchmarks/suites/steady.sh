@@ -14,7 +14,7 @@
 }
 [ -z "$named" ] || selected+=(history fill)
 retention_seconds=2
-client_options=(-Dscope=steady -Dsteady.gigabytes="$FILL" -Dsteady.rounds="$rounds" -Dsteady.window="$WINDOW")
+client_options=(-Dscope=steady -Dsteady.gigabytes="$FILL" -Drounds="$rounds" -Dwindow="$WINDOW")
 
 # By default, Kafka removes files a minute after their deletion, which would be during a different measurement.
 start_steady_kafka() {
@@ -22,7 +22,6 @@ start_steady_kafka() {
 }
 
 start_headrace_on_hdfs() {
-  [ -d "$work/hadoop" ] || fetch_hdfs
   start_hdfs 1 || return 1
   began=$(date +%s%N) # the startup time excludes HDFS
   start_headrace --tier2 "$hdfs_uri"
@@ -72,8 +71,4 @@ $(
   )
 
 END
-}
-
-target() { # measurement, target, placeholder with @ for the column
-  echo "| $1 | $2 | {${3//@/Headrace}} | {${3//@/Baseline}} |"
 }

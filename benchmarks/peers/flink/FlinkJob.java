@@ -5,6 +5,7 @@ import io.headrace.flink.StoppingPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.AbstractDeserializationSchema;
@@ -54,11 +55,12 @@ public final class FlinkJob {
 
     private static double write(Sink<byte[]> sink, long events) throws Exception {
         FIRST_EVENT_NANOS.set(0);
-        byte[] event = new byte[EVENT_BYTES];
         StreamExecutionEnvironment job = environment();
         job.fromSequence(1, events)
                 .map(number -> {
                     FIRST_EVENT_NANOS.compareAndSet(0, System.nanoTime());
+                    byte[] event = new byte[EVENT_BYTES];
+                    ThreadLocalRandom.current().nextBytes(event);
                     return event;
                 })
                 .returns(PrimitiveArrayTypeInfo.BYTE_PRIMITIVE_ARRAY_TYPE_INFO)

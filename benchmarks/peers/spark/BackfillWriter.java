@@ -8,15 +8,15 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
+import java.util.Base64;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Fills the streams that {@code BackfillJob} reads. Arguments: the controller and the number of events per stream. */
 public class BackfillWriter {
-    private static final String PADDING = "x".repeat(220);
-
     public static void main(String[] args) {
         int events = Integer.parseInt(args[1]);
         try (HeadraceClient client = HeadraceClient.connect(URI.create(args[0]))) {
@@ -42,10 +42,16 @@ public class BackfillWriter {
                     .toList();
             admin.scale(stream, replaced, ranges).blockingAwait();
             Flowable<String> values = Flowable.range(0, events / scalings.length)
-                    .map(i -> "{\"k\":" + i % 1000 + ",\"text\":\"" + PADDING + "\"}");
+                    .map(i -> "{\"k\":" + i % 1000 + ",\"text\":\"" + randomText(220) + "\"}");
             client.writer(stream, Serializers.utf8())
                     .writeAll(values, value -> value.substring(0, value.indexOf(',')))
                     .blockingAwait();
         }
+    }
+
+    private static String randomText(int length) {
+        byte[] bytes = new byte[length * 3 / 4];
+        ThreadLocalRandom.current().nextBytes(bytes);
+        return Base64.getEncoder().encodeToString(bytes);
     }
 }

@@ -3,12 +3,16 @@
 // Starts each server and speaks its protocol. Subscribers count a marker instead of parsing, so that the client is not the bottleneck.
 
 import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import WebSocket from 'ws'
 
 const MARKER = '~'
-const PAYLOAD = MARKER.padEnd(100, 'x')
+// Events of 100 bytes that repeat only after 10 MB, which is more than a compression window.
+const TEXT = randomBytes(7_425_000).toString('base64url')
+let position = 0
+const payload = () => MARKER + TEXT.slice((position %= TEXT.length), (position += 99))
 
 function occurrences(buffer, text) {
   let count = 0
@@ -91,7 +95,7 @@ export async function startHeadrace(home, data) {
       return {
         socket,
         publish(count) {
-          const events = Array.from({ length: count }, () => `"key":"k${sent++ % 1000}","text":"${PAYLOAD}"}`)
+          const events = Array.from({ length: count }, () => `"key":"k${sent++ % 1000}","text":"${payload()}"}`)
           if (count === 1) socket.send(start + events[0])
           else socket.send(`${start}"events":[{${events.join(',{')}]}`)
         }
@@ -130,7 +134,10 @@ export async function startNats(data) {
     async publisher(name, onAcknowledged) {
       const { socket, inbox } = await connect()
       socket.on('message', message => onAcknowledged(occurrences(message, '"seq"')))
-      return { socket, publish: count => socket.send(pub(name, inbox, PAYLOAD).repeat(count)) }
+      return {
+        socket,
+        publish: count => socket.send(Array.from({ length: count }, () => pub(name, inbox, payload())).join(''))
+      }
     }
   }
 }

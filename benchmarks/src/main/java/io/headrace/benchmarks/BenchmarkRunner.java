@@ -58,6 +58,10 @@ public final class BenchmarkRunner {
             new SteadyStateBenchmark(driver, directory, results).register(measurements);
             return measurements;
         }
+        if (ReplicationBenchmark.isEnabled()) {
+            new ReplicationBenchmark(driver, results).register(measurements);
+            return measurements;
+        }
         WriteBenchmark writes = new WriteBenchmark(driver, results);
         measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);
@@ -71,10 +75,7 @@ public final class BenchmarkRunner {
         measurements.addAfterIdle("fixed-rate", () -> FixedRateBenchmark.measure(driver, results));
         measurements.addAfterIdle("catch-up", () -> CatchUpBenchmark.measure(driver, directory, results));
         measurements.addAfterIdle("many-segments", writes::measureManySegments);
-        measurements.add("replicated", () -> {
-            writes.measureReplicated();
-            FixedRateBenchmark.run(driver, results, 1_000);
-        });
+
         return measurements;
     }
 

@@ -34,6 +34,24 @@ final class CatchUpBenchmark {
         results.add(Metric.CATCH_UP_100_KB_RATIO, large / file);
     }
 
+    /** Reads the first {@code events} events of the open stream once per round. */
+    static void measureRounds(BenchmarkDriver history, long events, int eventBytes, ResultRecorder results)
+            throws Exception {
+        ServerResourceMonitor servers = new ServerResourceMonitor();
+        // The first pass warms up both JVMs and loads the page cache.
+        var unused = readAll(history, events, eventBytes);
+        history.stopReading();
+        double gigabytes = events * eventBytes / 1e9;
+        for (int round = 0; round < SustainedLoad.ROUNDS; round++) {
+            double cpuSeconds = servers.cpuSeconds();
+            long clientNanos = ClientCpuMeter.nanos();
+            results.add(Metric.STEADY_CATCH_UP, readAll(history, events, eventBytes));
+            results.add(Metric.STEADY_CATCH_UP_CPU, (servers.cpuSeconds() - cpuSeconds) / gigabytes);
+            results.add(Metric.STEADY_CATCH_UP_CLIENT_CPU, (ClientCpuMeter.nanos() - clientNanos) / 1e9 / gigabytes);
+            history.stopReading();
+        }
+    }
+
     /** Returns the read throughput in MB/s. */
     private static double measureReadThroughput(BenchmarkDriver driver, String stream, long bytes, int eventBytes)
             throws Exception {
@@ -51,8 +69,8 @@ final class CatchUpBenchmark {
         return readAll(driver, events, eventBytes);
     }
 
-    /** Reads the open stream, which holds {@code events} events, and returns the MB/s from the first to the last. */
-    static double readAll(BenchmarkDriver driver, long events, int eventBytes) throws Exception {
+    /** Reads {@code events} events of the open stream, and returns the MB/s from the first to the last. */
+    private static double readAll(BenchmarkDriver driver, long events, int eventBytes) throws Exception {
         AtomicLong read = new AtomicLong();
         AtomicLong end = new AtomicLong();
         AtomicLong start = new AtomicLong();

@@ -26,7 +26,7 @@ final class FixedRateBenchmark {
         run(driver, results, 50_000);
     }
 
-    static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
+    private static void run(BenchmarkDriver driver, ResultRecorder results, int perSecond) throws Exception {
         driver.open("events-at-" + perSecond, 1);
         Sample sample = sample(driver, perSecond, WARM_UP_SECONDS, MEASURED_SECONDS, () -> {});
         add(results, perSecond, "ACKNOWLEDGED", sample.acknowledged());
@@ -62,7 +62,9 @@ final class FixedRateBenchmark {
             for (long early = due - System.nanoTime(); early > 0; early = due - System.nanoTime()) {
                 LockSupport.parkNanos(early);
             }
-            byte[] event = ByteBuffer.allocate(EVENT_BYTES).putLong(due).array();
+            byte[] event = ByteBuffer.wrap(Payload.randomBytes(EVENT_BYTES))
+                    .putLong(due)
+                    .array();
             int number = i;
             writer.write("key", event, () -> acknowledged.set(number, System.nanoTime() - due));
         }

@@ -81,7 +81,7 @@ final class LoginBenchmark {
             for (long early = due - System.nanoTime(); early > 0; early = due - System.nanoTime()) {
                 LockSupport.parkNanos(early);
             }
-            writer.write("key", new byte[EVENT_BYTES], () -> {
+            writer.write("key", Payload.randomBytes(EVENT_BYTES), () -> {
                 nanos.recordValue(System.nanoTime() - due);
                 acknowledged.release();
             });

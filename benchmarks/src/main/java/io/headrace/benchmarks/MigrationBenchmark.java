@@ -138,7 +138,7 @@ final class MigrationBenchmark {
             start = System.nanoTime();
             try (EventStreamWriter<byte[]> next = target.createEventWriter(
                     "s", new ByteArraySerializer(), EventWriterConfig.builder().build())) {
-                next.writeEvent("key", new byte[EVENT_BYTES]).get(2, TimeUnit.MINUTES);
+                next.writeEvent("key", Payload.randomBytes(EVENT_BYTES)).get(2, TimeUnit.MINUTES);
             }
             print("write downtime at cutover: %.1f s", secondsSince(start));
             if (release.waitFor() != 0) {
@@ -175,7 +175,7 @@ final class MigrationBenchmark {
         for (int i = 0; i < events; i++) {
             long due = start + TimeUnit.SECONDS.toNanos(1) * i / perSecond;
             TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
-            byte[] event = new byte[EVENT_BYTES];
+            byte[] event = Payload.randomBytes(EVENT_BYTES);
             ByteBuffer.wrap(event).putLong(System.nanoTime());
             permits.acquire();
             var unused = writer.writeEvent("key-" + i % 64, event).whenComplete((done, failure) -> permits.release());

@@ -44,4 +44,13 @@ final class ResultRecorder {
     void addMillis(Metric metric, Histogram nanos, double percentile) throws IOException {
         add(metric, nanos.getValueAtPercentile(percentile) / 1e6);
     }
+
+    /** Records the sustained throughput and the CPU time of each round, and the growth of the backlog. */
+    void addThroughput(Metric metric, SustainedLoad.Result result) throws IOException {
+        for (SustainedLoad.Round round : result.rounds()) {
+            add(metric, result.sustained(round));
+            add(Metric.valueOf(metric + "_ROUND_CPU"), round.cpuPerGigabyte());
+        }
+        add(Metric.valueOf(metric + "_BACKLOG"), result.backlogGrowth());
+    }
 }

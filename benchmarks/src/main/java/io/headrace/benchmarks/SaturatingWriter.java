@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/** Writes fixed-size events as fast as a limit on unacknowledged bytes allows. Not thread-safe. */
+/** Writes events as fast as a limit on unacknowledged bytes allows. Not thread-safe. */
 final class SaturatingWriter {
     /** Maximum unacknowledged bytes across all writers of a stream. */
     static final int MAX_IN_FLIGHT_BYTES = 20_000_000;
@@ -16,7 +16,7 @@ final class SaturatingWriter {
 
     private final Writer writer;
     private final String[] keys;
-    private final byte[] event;
+    private final Payload payload;
     private final int maxInFlightEvents;
     private final Semaphore permits;
     private final AtomicLong acknowledged;
@@ -24,17 +24,21 @@ final class SaturatingWriter {
     private long written;
 
     /**
-     * Creates a writer.
+     * Creates a writer of random events.
      *
      * @param keys the routing keys, used round-robin
      * @param bytes the maximum number of unacknowledged bytes
      * @param acknowledged the acknowledged event counter, which may be shared with other writers
      */
     SaturatingWriter(Writer writer, String[] keys, int eventBytes, int bytes, AtomicLong acknowledged) {
+        this(writer, keys, Payload.random(eventBytes), bytes, acknowledged);
+    }
+
+    SaturatingWriter(Writer writer, String[] keys, Payload payload, int bytes, AtomicLong acknowledged) {
         this.writer = writer;
         this.keys = keys;
-        this.event = new byte[eventBytes];
-        this.maxInFlightEvents = bytes / eventBytes;
+        this.payload = payload;
+        this.maxInFlightEvents = (int) (bytes / payload.averageBytes());
         this.permits = new Semaphore(maxInFlightEvents);
         this.acknowledged = acknowledged;
     }
@@ -66,7 +70,7 @@ final class SaturatingWriter {
     }
 
     private void writeOne() {
-        writer.write(keys[(int) (written++ % keys.length)], event, onAcknowledged);
+        writer.write(keys[(int) (written++ % keys.length)], payload.events().get(), onAcknowledged);
     }
 
     /** Waits until all events are acknowledged. */

@@ -135,10 +135,10 @@ final class ScalingBenchmark {
 
         private void run() {
             Random keys = new Random(1);
-            byte[] event = new byte[100];
+
             while (!stopped.get()) {
                 long start = System.nanoTime();
-                var unused = writer.writeEvent(Integer.toString(keys.nextInt()), event)
+                var unused = writer.writeEvent(Integer.toString(keys.nextInt()), Payload.randomBytes(100))
                         .whenComplete((done, failure) -> {
                             maxLatencyNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
                             if (failure != null) {

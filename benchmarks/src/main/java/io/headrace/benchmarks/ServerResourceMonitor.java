@@ -2,11 +2,13 @@
 package io.headrace.benchmarks;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /**
  * Reads the resource usage of the server processes from {@code /proc}. The system property {@code servers} lists their
@@ -17,7 +19,7 @@ final class ServerResourceMonitor {
     private static final double TICKS_PER_SECOND = 100;
 
     private static final int IDLE_SECONDS = 10;
-    private static final int MAX_WAIT_SECONDS = 90;
+    private static final int MAX_PERIODS = 9;
 
     /** Allowance for the writes of an idle server, such as storage progress markers. */
     private static final long MAX_IDLE_BYTES = 1 << 20;
@@ -78,16 +80,26 @@ final class ServerResourceMonitor {
         return awaitIdle(IDLE_SECONDS);
     }
 
-    /** Like {@link #awaitIdle()}, with a quiet period of {@code seconds}. */
+    /** Like {@link #awaitIdle()}, with a quiet period of {@code seconds} and a proportional limit. */
     long awaitIdle(int seconds) throws IOException, InterruptedException {
         long before = Long.MIN_VALUE;
         long written = bytesDirtied();
-        for (int i = 0; i < MAX_WAIT_SECONDS / seconds && written > before + MAX_IDLE_BYTES; i++) {
+        for (int i = 0; i < MAX_PERIODS && written > before + MAX_IDLE_BYTES; i++) {
             TimeUnit.SECONDS.sleep(seconds);
             before = written;
             written = bytesDirtied();
         }
         return bytesWritten();
+    }
+
+    /** Returns the bytes received on the open connections that the {@code ss} filter in {@code -Dbookies} selects. */
+    long bytesReceivedByBookies() throws IOException {
+        Process sockets = new ProcessBuilder("ss", "-tinH", System.getProperty("bookies")).start();
+        return Pattern.compile("bytes_received:(\\d+)")
+                .matcher(new String(sockets.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .sum();
     }
 
     /** Returns the total resident memory in bytes. */

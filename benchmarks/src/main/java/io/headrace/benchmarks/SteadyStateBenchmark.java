@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.benchmarks;
 
-import static io.headrace.benchmarks.WriteBenchmark.awaitTime;
+import static io.headrace.benchmarks.SustainedLoad.ROUNDS;
+import static io.headrace.benchmarks.SustainedLoad.WINDOW_SECONDS;
+import static io.headrace.benchmarks.SustainedLoad.startThread;
 import static io.headrace.benchmarks.WriteBenchmark.secondsSince;
 
 import io.headrace.benchmarks.FixedRateBenchmark.Latencies;
@@ -10,13 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Fills a server and then measures it while retention deletes the oldest data. {@code benchmarks/steady.sh} describes
+ * Fills a server and then measures it while retention deletes the oldest data. {@code suites/steady.sh} describes
  * the method and sets the system properties.
  *
  * <p>Every measurement leaves the server idle, so that deferred work is charged to the workload that caused it. Only
@@ -25,8 +26,6 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SteadyStateBenchmark {
     private static final int EVENT_BYTES = 1_024;
     private static final long FILL_EVENTS = Long.getLong("steady.gigabytes", 0) * 1_000_000_000 / EVENT_BYTES;
-    private static final int ROUNDS = Integer.getInteger("steady.rounds", 3);
-    private static final int WINDOW_SECONDS = Integer.getInteger("steady.window", 8);
 
     private static final long RETENTION_BYTES = FILL_EVENTS / 2 * EVENT_BYTES;
     private static final long HISTORY_EVENTS = FILL_EVENTS / 10;
@@ -65,7 +64,7 @@ final class SteadyStateBenchmark {
         runner.add("sustained", this::measureOneSegment);
         runner.add("fixed-rate", this::measureMixedLoad);
         runner.add("deletion", this::measureDeletions);
-        runner.add("catch-up", this::measureCatchUp);
+        runner.add("catch-up", () -> CatchUpBenchmark.measureRounds(history, HISTORY_EVENTS, EVENT_BYTES, results));
         runner.add("parallel-writers", this::measureParallelWriters);
         runner.add("single-append", () -> new WriteBenchmark(driver, results)
                 .measureSingleAppends(WINDOW_SECONDS, ROUNDS));
@@ -110,35 +109,15 @@ final class SteadyStateBenchmark {
         measureThroughput(driver, 16, 4, 2 * WINDOW_SECONDS, Metric.STEADY_PARALLEL);
     }
 
-    /** Writes without a pause between rounds, in which the server could catch up on background work. */
     private void measureThroughput(BenchmarkDriver stream, int segments, int writers, int warmUpSeconds, Metric metric)
             throws Exception {
         long written = servers.bytesWritten();
         double cpuSeconds = servers.cpuSeconds();
-        AtomicLong acknowledged = new AtomicLong();
         long start = System.nanoTime();
-        long warm = start + TimeUnit.SECONDS.toNanos(warmUpSeconds);
-        long window = TimeUnit.SECONDS.toNanos(WINDOW_SECONDS);
-        List<Future<?>> running = new ArrayList<>();
-        for (int i = 0; i < writers; i++) {
-            SaturatingWriter writer = writer(stream, segments, writers, acknowledged);
-            running.add(startThread(() -> {
-                writer.writeUntil(warm + ROUNDS * window);
-                writer.finish();
-            }));
-        }
-        awaitTime(warm);
-        for (int round = 1; round <= ROUNDS; round++) {
-            long from = System.nanoTime();
-            long before = acknowledged.get();
-            awaitTime(warm + round * window);
-            results.add(metric, megabytes(acknowledged.get() - before) / secondsSince(from));
-        }
-        for (Future<?> writer : running) {
-            writer.get();
-        }
+        SustainedLoad load = new SustainedLoad(stream, segments, writers, Payload.random(EVENT_BYTES));
+        results.addThroughput(metric, load.measure(warmUpSeconds));
         double seconds = (background.awaitCompletion() - start) / 1e9;
-        double megabytes = megabytes(acknowledged.get());
+        double megabytes = load.bytes() / 1e6;
         results.add(Metric.valueOf(metric + "_SETTLED"), megabytes / seconds);
         results.add(Metric.valueOf(metric + "_AMPLIFICATION"), (servers.bytesWritten() - written) / 1e6 / megabytes);
         results.add(Metric.valueOf(metric + "_CPU"), (servers.cpuSeconds() - cpuSeconds) / (megabytes / 1e3));
@@ -148,7 +127,7 @@ final class SteadyStateBenchmark {
         long written = servers.bytesWritten();
         AtomicLong acknowledged = new AtomicLong();
         AtomicBoolean done = new AtomicBoolean();
-        SaturatingWriter writer = writer(retained, 1, 1, acknowledged);
+        SaturatingWriter writer = writer(retained, acknowledged);
         Future<?> load = startThread(() -> writeAtFixedRate(writer, done));
         Latencies latencies;
         try {
@@ -198,44 +177,19 @@ final class SteadyStateBenchmark {
                 .read();
     }
 
-    private void measureCatchUp() throws Exception {
-        // The first pass warms up both JVMs and loads the page cache.
-        var unused = CatchUpBenchmark.readAll(history, HISTORY_EVENTS, EVENT_BYTES);
-        history.stopReading();
-        double gigabytes = megabytes(HISTORY_EVENTS) / 1e3;
-        for (int round = 0; round < ROUNDS; round++) {
-            double cpuSeconds = servers.cpuSeconds();
-            long clientNanos = ClientCpuMeter.nanos();
-            results.add(Metric.STEADY_CATCH_UP, CatchUpBenchmark.readAll(history, HISTORY_EVENTS, EVENT_BYTES));
-            results.add(Metric.STEADY_CATCH_UP_CPU, (servers.cpuSeconds() - cpuSeconds) / gigabytes);
-            results.add(Metric.STEADY_CATCH_UP_CLIENT_CPU, (ClientCpuMeter.nanos() - clientNanos) / 1e9 / gigabytes);
-            history.stopReading();
-        }
-    }
-
     private static void write(BenchmarkDriver stream, long events) throws Exception {
-        SaturatingWriter writer = writer(stream, 1, 1, new AtomicLong());
+        SaturatingWriter writer = writer(stream, new AtomicLong());
         writer.write(events);
         writer.finish();
     }
 
-    private static SaturatingWriter writer(BenchmarkDriver stream, int segments, int writers, AtomicLong acknowledged)
-            throws Exception {
+    private static SaturatingWriter writer(BenchmarkDriver stream, AtomicLong acknowledged) throws Exception {
         return new SaturatingWriter(
                 stream.writer(),
-                SaturatingWriter.keysFor(segments),
+                SaturatingWriter.keysFor(1),
                 EVENT_BYTES,
-                SaturatingWriter.MAX_IN_FLIGHT_BYTES / writers,
+                SaturatingWriter.MAX_IN_FLIGHT_BYTES,
                 acknowledged);
-    }
-
-    private static Future<?> startThread(BenchmarkRunner.Measurement action) {
-        FutureTask<Boolean> task = new FutureTask<>(() -> {
-            action.run();
-            return true;
-        });
-        new Thread(task).start();
-        return task;
     }
 
     private static double megabytes(long events) {

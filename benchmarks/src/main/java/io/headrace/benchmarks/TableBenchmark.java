@@ -44,7 +44,8 @@ final class TableBenchmark {
     }
 
     private static CompletableFuture<?> put(KeyValueTable table, int i) {
-        return table.update(new Put(key(i), ByteBuffer.allocate(VALUE_BYTES).putInt(0, i)));
+        return table.update(new Put(
+                key(i), ByteBuffer.wrap(Payload.randomBytes(VALUE_BYTES)).putInt(0, i)));
     }
 
     private static TableKey key(int i) {

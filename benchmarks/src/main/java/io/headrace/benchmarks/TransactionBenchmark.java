@@ -70,14 +70,14 @@ final class TransactionBenchmark {
         long from = start + TimeUnit.SECONDS.toNanos(WARM_UP_SECONDS);
         long to = from + TimeUnit.SECONDS.toNanos(MEASURED_SECONDS);
         Histogram nanos = new Histogram(3);
-        byte[] event = new byte[1_024];
+
         while (System.nanoTime() < to) {
             try (EventStreamClientFactory connections = client.connect();
                     TransactionalEventStreamWriter<byte[]> writer =
                             BenchmarkClient.transactionalWriter(connections, stream)) {
                 long begin = System.nanoTime();
                 for (int i = 0; i < MAX_TRANSACTIONS_PER_CONNECTION && begin < to; i++) {
-                    commit(writer, event);
+                    commit(writer);
                     long end = System.nanoTime();
                     if (end >= from && end < to) {
                         nanos.recordValue(end - begin);
@@ -89,10 +89,10 @@ final class TransactionBenchmark {
         return nanos;
     }
 
-    private static void commit(TransactionalEventStreamWriter<byte[]> writer, byte[] event) throws Exception {
+    private static void commit(TransactionalEventStreamWriter<byte[]> writer) throws Exception {
         Transaction<byte[]> transaction = writer.beginTxn();
         for (int i = 0; i < EVENTS; i++) {
-            transaction.writeEvent("key", event);
+            transaction.writeEvent("key", Payload.randomBytes(1_024));
         }
         transaction.commit();
         awaitCommitted(transaction);

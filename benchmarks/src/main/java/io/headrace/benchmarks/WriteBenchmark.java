@@ -27,9 +27,6 @@ final class WriteBenchmark {
     /** Multiple segments exercise new code paths in both JVMs, which take about 30 seconds to compile. */
     private static final int MULTI_SEGMENT_WARM_UP_SECONDS = 40;
 
-    private static final int CLUSTER_WARM_UP_SECONDS = 15;
-    private static final int CLUSTER_IDLE_SECONDS = 2;
-
     private static final int MEASURED_SECONDS = 10;
 
     /** Several times the default journal size of a standalone server, so that it reaches its steady state. */
@@ -71,9 +68,10 @@ final class WriteBenchmark {
 
     private void recordSingleAppends(BenchmarkDriver.Writer writer, long warm) throws Exception {
         Histogram nanos = new Histogram(3);
-        byte[] event = new byte[1_024];
+
         Semaphore acknowledged = new Semaphore(0);
         while (nanos.getTotalCount() < SINGLE_APPENDS) {
+            byte[] event = Payload.randomBytes(1_024);
             long start = System.nanoTime();
             writer.write("key", event, acknowledged::release);
             if (!acknowledged.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
@@ -178,26 +176,6 @@ final class WriteBenchmark {
         results.add(Metric.WRITE_16_SEGMENTS_WORST, throughput.worst());
     }
 
-    /**
-     * Measures a cluster's throughput and resource usage with 1 KB events, and returns when it is idle. The run with 16
-     * segments comes first because it warms up every server, and the single segment may be placed on any of them.
-     */
-    void measureReplicated() throws Exception {
-        ServerResourceMonitor servers = new ServerResourceMonitor();
-        double cpuSeconds = servers.cpuSeconds();
-        long written = servers.bytesWritten();
-        Throughput spread = measureThroughput("events-of-1024-spread", 1_024, 16, 4, CLUSTER_WARM_UP_SECONDS);
-        results.add(Metric.WRITE_16_SEGMENTS, spread.median());
-        results.add(Metric.WRITE_16_SEGMENTS_WORST, spread.worst());
-        Throughput single = measureThroughput("events-of-1024", 1_024, 1, 1);
-        results.add(Metric.WRITE_1_KB, single.median());
-        results.add(Metric.WRITE_1_KB_WORST, single.worst());
-        double bytes = (spread.acknowledged() + single.acknowledged()) * 1_024.0;
-        results.add(Metric.WRITE_1_KB_AMPLIFICATION, (servers.awaitIdle(CLUSTER_IDLE_SECONDS) - written) / bytes);
-        results.add(Metric.WRITE_1_KB_CPU, (servers.cpuSeconds() - cpuSeconds) / (bytes / 1e9));
-        results.add(Metric.WRITE_MEMORY, servers.residentBytes() / (double) (1 << 20));
-    }
-
     /** Measures throughput with 1 KB events that one writer spreads across 10,000 segments. */
     void measureManySegments() throws Exception {
         Throughput throughput = measureThroughput("scattered-events", 1_024, 10_000, 1);
@@ -224,11 +202,7 @@ final class WriteBenchmark {
 
     private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers) throws Exception {
         int warmUpSeconds = segments == 1 ? WARM_UP_SECONDS : MULTI_SEGMENT_WARM_UP_SECONDS;
-        return measureThroughput(stream, eventBytes, segments, writers, warmUpSeconds);
-    }
 
-    private Throughput measureThroughput(String stream, int eventBytes, int segments, int writers, int warmUpSeconds)
-            throws Exception {
         driver.open(stream, segments);
         String[] keys = SaturatingWriter.keysFor(segments);
         AtomicLong acknowledged = new AtomicLong();

@@ -1,16 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.demo;
 
-import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.cli.WikipediaSample;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.zip.GZIPInputStream;
 
 /**
  * The demo data set: Wikipedia edits in all languages from one day in 2015, as published on Wikipedia's public
@@ -18,7 +12,6 @@ import java.util.zip.GZIPInputStream;
  * chronological order and is realistically skewed: one of about 50 wikis accounts for a third of the edits.
  */
 final class WikipediaEdits {
-    private static final String DATA = "/wikipedia/wikiticker-2015-09-12-sampled.json.gz";
 
     /**
      * A single edit.
@@ -52,20 +45,6 @@ final class WikipediaEdits {
 
     /** Returns all edits in chronological order. */
     static List<Edit> all() {
-        try (InputStream data = open(DATA);
-                BufferedReader lines =
-                        new BufferedReader(new InputStreamReader(new GZIPInputStream(data), StandardCharsets.UTF_8))) {
-            return lines.lines().map(Edit::parse).toList();
-        } catch (IOException e) {
-            throw CommandException.failed("cannot read the demo data: " + e.getMessage());
-        }
-    }
-
-    private static InputStream open(String resource) {
-        InputStream stream = WikipediaEdits.class.getResourceAsStream(resource);
-        if (stream == null) {
-            throw CommandException.failed(resource + " is not on the class path; rebuild or reinstall Headrace");
-        }
-        return stream;
+        return WikipediaSample.lines().stream().map(Edit::parse).toList();
     }
 }

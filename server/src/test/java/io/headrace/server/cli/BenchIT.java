@@ -8,11 +8,15 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.server.TestServer;
 import io.headrace.testkit.process.ServerProcess;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("long")
 final class BenchIT {
@@ -40,6 +44,19 @@ final class BenchIT {
                     .as(bench.toString())
                     .isFalse();
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void doesNotRepeatEvents(BenchOptions.Payload payload) {
+        BenchOptions options = new BenchOptions();
+        options.payload = payload;
+        assertThat(Stream.generate(options.events())
+                        .limit(10_000)
+                        .map(ByteBuffer::wrap)
+                        .distinct()
+                        .count())
+                .isEqualTo(10_000);
     }
 
     private static StreamName awaitStream(HeadraceClient client, ServerProcess bench) throws Exception {

@@ -301,6 +301,7 @@ final class GroupCommandsTest extends CommandTest {
                 .isEqualTo(1000);
         assertThat(ok("scope list").out()).doesNotContain("bench");
         assertThat(failsWithUsageError("bench write --size 1")).contains("--size");
+        assertThat(failsWithUsageError("bench write --size 10 --payload json")).contains("--size does not apply");
     }
 
     @Test

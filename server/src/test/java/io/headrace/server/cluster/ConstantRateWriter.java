@@ -11,6 +11,7 @@ import io.headrace.client.StreamName;
 import io.headrace.client.WriterOptions;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -26,8 +27,8 @@ final class ConstantRateWriter implements AutoCloseable {
     private static final int MAX_IN_FLIGHT = 20_000;
 
     private final StreamName stream;
-    private final EventWriter<String> writer;
-    private final String padding;
+    private final EventWriter<byte[]> writer;
+    private final int eventBytes;
     private final long intervalNanos;
     private final Thread thread = new Thread(this::write, "steady-writing");
     private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
@@ -41,10 +42,10 @@ final class ConstantRateWriter implements AutoCloseable {
 
     private ConstantRateWriter(HeadraceClient client, StreamName stream, int bytes, int perSecond) {
         this.stream = stream;
-        padding = "x".repeat(bytes);
+        eventBytes = bytes;
         intervalNanos = TimeUnit.SECONDS.toNanos(KEYS) / perSecond;
         writer = client.writer(
-                stream, Serializers.utf8(), WriterOptions.defaults().withDeadline(Duration.ofMinutes(3)));
+                stream, Serializers.bytes(), WriterOptions.defaults().withDeadline(Duration.ofMinutes(3)));
     }
 
     /** Creates a stream and starts writing events of the given size at the given rate. */
@@ -70,12 +71,18 @@ final class ConstantRateWriter implements AutoCloseable {
                 int key = i;
                 long sentNanos = System.nanoTime();
                 permits.acquireUninterruptibly();
-                var unused = writer.write("key" + key, padding)
+                var unused = writer.write("key" + key, randomEvent(eventBytes))
                         .subscribe(ignored -> onAcknowledged(key, sentNanos), this::onFailure);
             }
             next += intervalNanos;
             LockSupport.parkNanos(Math.max(0, next - System.nanoTime()));
         }
+    }
+
+    private static byte[] randomEvent(int bytes) {
+        byte[] event = new byte[bytes];
+        ThreadLocalRandom.current().nextBytes(event);
+        return event;
     }
 
     private void onAcknowledged(int key, long sentNanos) {
@@ -91,12 +98,12 @@ final class ConstantRateWriter implements AutoCloseable {
 
     /** Writes the given number of bytes as fast as possible. */
     void fill(HeadraceClient client, long bytes) throws InterruptedException {
-        EventWriter<String> fast = client.writer(stream, Serializers.utf8());
-        String event = "x".repeat(8 << 10);
+        EventWriter<byte[]> fast = client.writer(stream, Serializers.bytes());
+        int size = 8 << 10;
         Semaphore window = new Semaphore(500);
-        for (long done = 0; done < bytes; done += event.length()) {
+        for (long done = 0; done < bytes; done += size) {
             window.acquire();
-            var unused = fast.write("key" + done / event.length() % KEYS, event)
+            var unused = fast.write("key" + done / size % KEYS, randomEvent(size))
                     .subscribe(ignored -> window.release(), cause -> {
                         onFailure(cause);
                         window.release();

@@ -22,6 +22,8 @@ import io.reactivex.rxjava3.disposables.Disposable;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,9 +52,11 @@ final class BenchCommands {
     @Command(name = "write", description = "Measures write throughput and the latency until each event is durable.")
     static void write(@Mixin ServerOptions connection, @Mixin BenchOptions options) throws InterruptedException {
         connection.run(session -> withStream(session, options, stream -> {
+            Supplier<byte[]> events = options.events();
             BenchMeter meter = createMeter(session, options.duration());
             EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
-            new BenchLoadGenerator(writer, options).run(options.rate(0), options.duration(), meter::count, meter);
+            new BenchLoadGenerator(writer, options, sent -> events.get())
+                    .run(options.rate(0), options.duration(), meter::count, meter);
             meter.stop();
             BenchResultPrinter.print(session.printer(), session.console(), "write", stream, meter);
         }));
@@ -89,10 +93,10 @@ final class BenchCommands {
     }
 
     private static void fill(CommandSession session, BenchOptions options, StreamName stream, int events) {
-        byte[] payload = options.payload();
+        Supplier<byte[]> payloads = options.events();
         session.client()
                 .writer(stream, Serializers.bytes())
-                .writeAll(Flowable.range(0, events).map(i -> payload).map(StreamRecord::of))
+                .writeAll(Flowable.range(0, events).map(i -> payloads.get()).map(StreamRecord::of))
                 .blockingAwait();
     }
 
@@ -103,6 +107,7 @@ final class BenchCommands {
         connection.run(session -> withStream(session, options, stream -> {
             EventReader<byte[]> all = session.client().reader(stream, Serializers.bytes());
             StreamCut now = all.from(ReadFrom.latest()).start().blockingGet();
+            Supplier<byte[]> events = options.events();
             BenchMeter meter = createMeter(session, options.duration());
             Disposable reading = all.from(ReadFrom.cut(now))
                     .events()
@@ -112,7 +117,9 @@ final class BenchCommands {
                                     event.length, ByteBuffer.wrap(event).getLong()),
                             cause -> session.console().note("read failed: " + cause.getMessage()));
             EventWriter<byte[]> writer = session.client().writer(stream, Serializers.bytes());
-            long written = new BenchLoadGenerator(writer, options)
+            LongFunction<byte[]> timed =
+                    sent -> ByteBuffer.wrap(events.get()).putLong(sent).array();
+            long written = new BenchLoadGenerator(writer, options, timed)
                     .run(options.rate(END_TO_END_RATE), options.duration(), (size, since) -> {}, meter);
             awaitRead(meter, written);
             reading.dispose();

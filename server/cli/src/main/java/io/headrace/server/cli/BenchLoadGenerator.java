@@ -3,11 +3,11 @@ package io.headrace.server.cli;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,18 +20,20 @@ final class BenchLoadGenerator {
 
     private final EventWriter<byte[]> writer;
     private final BenchOptions options;
+    private final LongFunction<byte[]> events;
     private final Semaphore window;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    BenchLoadGenerator(EventWriter<byte[]> writer, BenchOptions options) {
+    /** @param events creates an event, given its scheduled send time from {@link System#nanoTime} */
+    BenchLoadGenerator(EventWriter<byte[]> writer, BenchOptions options, LongFunction<byte[]> events) {
+        this.events = events;
         this.writer = writer;
         this.options = options;
         this.window = new Semaphore(options.window());
     }
 
     /**
-     * Writes for the given duration, then waits until all events are durable. Each event starts with its scheduled send
-     * time from {@link System#nanoTime}.
+     * Writes for the given duration, then waits until all events are durable.
      *
      * @param rate events per second, or 0 for unlimited
      * @param listener notified when an event is durable
@@ -39,7 +41,7 @@ final class BenchLoadGenerator {
      * @return the number of events written
      */
     long run(int rate, Duration time, AckListener listener, BenchMeter meter) throws InterruptedException {
-        byte[] payload = options.payload();
+
         long startNanos = System.nanoTime();
         long count = 0;
         while (System.nanoTime() - startNanos < time.toNanos()) {
@@ -47,8 +49,7 @@ final class BenchLoadGenerator {
             awaitDue(due, meter);
             acquire(1, meter);
             long since = rate == 0 ? System.nanoTime() : due;
-            byte[] event = payload.clone();
-            ByteBuffer.wrap(event).putLong(since);
+            byte[] event = events.apply(since);
             var unused = writer.write(Long.toString(count % KEYS), event)
                     .subscribe(
                             durable -> {

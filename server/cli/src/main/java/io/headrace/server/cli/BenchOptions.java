@@ -5,8 +5,12 @@ import io.headrace.client.StreamName;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.EventInput;
 import io.headrace.server.cli.text.Units;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -15,6 +19,7 @@ final class BenchOptions {
     private static final long WINDOW_BYTES = 1 << 20;
     private static final int MIN_WINDOW = 16;
     private static final int MAX_WINDOW = 2_000;
+    private static final int DEFAULT_SIZE = 100;
     private static final int MIN_SIZE = Long.BYTES;
 
     @Option(
@@ -30,8 +35,22 @@ final class BenchOptions {
             description = "Number of segments in the temporary stream. Default: 4.")
     int segments = 4;
 
-    @Option(names = "--size", paramLabel = "SIZE", description = "Event size. Default: 100 bytes.")
-    String size = "100";
+    /** The content of the events. */
+    enum Payload {
+        RANDOM,
+        JSON
+    }
+
+    @Option(
+            names = "--payload",
+            paramLabel = "KIND",
+            description = "Event content: random (incompressible) or json (Wikipedia edits of about 435 bytes)."
+                    + " Default: random.")
+    Payload payload = Payload.RANDOM;
+
+    @Option(names = "--size", paramLabel = "SIZE", description = "Size of random events. Default: 100 bytes.")
+    @Nullable
+    String size;
 
     @Option(
             names = "--rate",
@@ -48,7 +67,7 @@ final class BenchOptions {
     int seconds = 10;
 
     int eventBytes() {
-        long bytes = Units.bytes(size);
+        long bytes = size == null ? DEFAULT_SIZE : Units.bytes(size);
         if (bytes < MIN_SIZE || bytes > EventInput.MAX_BYTES) {
             throw CommandException.badUsage(
                     "--size must be between " + MIN_SIZE + " and " + EventInput.MAX_BYTES + " bytes, got " + bytes);
@@ -76,10 +95,32 @@ final class BenchOptions {
         return (int) Math.max(MIN_WINDOW, Math.min(MAX_WINDOW, WINDOW_BYTES / eventBytes()));
     }
 
-    /** Returns a random, incompressible payload. */
-    byte[] payload() {
-        byte[] payload = new byte[eventBytes()];
-        new SplittableRandom(1).nextBytes(payload);
-        return payload;
+    /**
+     * Returns a source of new events, which is not thread-safe. They do not repeat within a compression window, because
+     * the server would otherwise store almost nothing.
+     */
+    Supplier<byte[]> events() {
+        return switch (payload) {
+            case RANDOM -> randomEvents(eventBytes());
+            case JSON -> jsonEvents();
+        };
+    }
+
+    private static Supplier<byte[]> randomEvents(int bytes) {
+        SplittableRandom random = new SplittableRandom();
+        return () -> {
+            byte[] event = new byte[bytes];
+            random.nextBytes(event);
+            return event;
+        };
+    }
+
+    private Supplier<byte[]> jsonEvents() {
+        if (size != null) {
+            throw CommandException.badUsage("--size does not apply to --payload json; omit one of them");
+        }
+        List<String> edits = WikipediaSample.lines();
+        AtomicLong next = new AtomicLong();
+        return () -> edits.get((int) (next.getAndIncrement() % edits.size())).getBytes(StandardCharsets.UTF_8);
     }
 }
