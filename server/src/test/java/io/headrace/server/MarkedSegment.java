@@ -26,12 +26,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
 
-/** Writes events that repeat a unique marker, so that a test can find any part of them on disk. */
+/**
+ * Writes random events with a unique marker in every kibibyte, so that a test can find any part of them on disk. They
+ * are incompressible, and are therefore stored verbatim or by reference.
+ */
 final class MarkedSegment {
     static final int EVENT_BYTES = 64 << 10;
 
     private static final long REQUEST = 1;
+    private static final int MARKER_INTERVAL = 1 << 10;
 
     private final String stream;
     private final String segment;
@@ -69,11 +74,11 @@ final class MarkedSegment {
         client.send(new SetupAppend(REQUEST, writer, target, ""));
         client.read(AppendSetup.class);
         for (int number = 1; number <= events; number++) {
-            StringBuilder text = new StringBuilder();
-            while (text.length() < EVENT_BYTES) {
-                text.append(marker).append(expected.size() + text.length());
+            byte[] event = new byte[EVENT_BYTES];
+            ThreadLocalRandom.current().nextBytes(event);
+            for (int at = 0; at < EVENT_BYTES; at += MARKER_INTERVAL) {
+                ByteBuffer.wrap(event).put(at, marker.getBytes(StandardCharsets.US_ASCII));
             }
-            byte[] event = text.substring(0, EVENT_BYTES).getBytes(StandardCharsets.US_ASCII);
             client.append(writer, number, event, REQUEST);
             client.read(DataAppended.class);
             expected.writeBytes(ByteBuffer.allocate(EventFrames.HEADER_BYTES)

@@ -26,7 +26,6 @@ import io.reactivex.rxjava3.core.Single;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -231,6 +230,7 @@ final class RoutineOperationsTest {
         private void addContents() {
             EventWriter<String> writer = createStream(stream);
             await(writer.write(marker("truncated event")));
+            await(writer.write(compressible(marker("truncated compressed event"))));
             steps.add(admin.truncate(admin.tail(stream).blockingGet()));
             await(writer.write("kept"));
             Transaction<String> aborted = writer.begin().blockingGet();
@@ -285,6 +285,12 @@ final class RoutineOperationsTest {
             return marker;
         }
 
+        /** The marker's halves come first, so that compression replaces the whole marker with references to them. */
+        private static String compressible(String marker) {
+            int half = MARKER_LENGTH / 2;
+            return (marker.substring(0, half) + " " + marker.substring(half) + " ").repeat(100) + marker;
+        }
+
         /** Uses the database while the compaction replaces it. */
         void updateTableDuring(CompletableFuture<Void> compaction) {
             while (!compaction.isDone()) {
@@ -318,18 +324,18 @@ final class RoutineOperationsTest {
             File[] children = file.listFiles();
             if (children != null) {
                 remaining.addAll(List.of(children));
-            } else if (!file.getName().startsWith("librocksdb") && (file + read(file.toPath())).contains(core)) {
+            } else if (!file.getName().startsWith("librocksdb") && contains(file.toPath(), core)) {
                 found.add(data.relativize(file.toPath()));
             }
         }
         return found;
     }
 
-    private static String read(Path file) {
+    private static boolean contains(Path file, String text) {
         try {
-            return Files.readString(file, StandardCharsets.ISO_8859_1);
+            return file.toString().contains(text) || StoredText.isIn(file, text);
         } catch (NoSuchFileException e) {
-            return "";
+            return false;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

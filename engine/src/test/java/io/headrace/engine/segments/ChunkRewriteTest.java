@@ -3,6 +3,7 @@ package io.headrace.engine.segments;
 
 import static io.headrace.engine.segments.TieredPartition.FIRST;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.tiering.ChunkStorage;
@@ -74,6 +75,17 @@ class ChunkRewriteTest {
             assertErasedBelow(erasedBelow);
             partition.assertContents(FIRST, start);
         }
+    }
+
+    /** This also shows that the other tests' search can find data, which it could not in compressed records. */
+    @Test
+    void keepsTruncatedBytesUntilErasure() throws IOException {
+        flush(FIRST, 50_000);
+        partition.execute(new SegmentCommand.Truncate(FIRST, 25_000));
+        assertThatThrownBy(() -> assertErasedBelow(25_000)).hasMessageContaining("offset " + (25_000 - SAMPLE_BYTES));
+
+        partition.execute(ERASE);
+        assertErasedBelow(25_000);
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
+import io.headrace.server.StoredText;
 import io.headrace.server.launch.Main;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -172,7 +172,7 @@ final class InProcessCluster implements AutoCloseable {
     boolean isInChunk(String text) throws IOException {
         try {
             for (Path file : DirectoryTrees.files(tier2)) {
-                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                if (StoredText.isIn(file, text)) {
                     return true;
                 }
             }
