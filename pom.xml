@@ -256,11 +256,6 @@
         <version>${rocksdb.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.github.luben</groupId>
-        <artifactId>zstd-jni</artifactId>
-        <version>${zstd.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.apache.bookkeeper</groupId>
         <artifactId>bookkeeper-proto</artifactId>
         <version>${bookkeeper.version}</version>

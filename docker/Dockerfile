@@ -12,7 +12,7 @@ WORKDIR /headrace
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
     mvn -B -ntp -Dmaven.test.skip=true -Dquick \
-    '-Drocksdb.libraries=*-linux64.so,*-linux-aarch64.so' -pl server -am package
+    '-Drocksdb.libraries=*-linux64.so,*-linux-aarch64.so' '-Dzstd.libraries=linux/amd64/*,linux/aarch64/*' -pl server -am package
 
 FROM scratch AS distribution
 COPY --from=build /headrace/server/target/headrace /

@@ -19,6 +19,7 @@
     <entries.time>01/01/2000 12:00 PM</entries.time>
     <!-- Linux and macOS, on two architectures each. -->
     <rocksdb.libraries>*-linux64*.so,*-linux-aarch64*.so,*.jnilib</rocksdb.libraries>
+    <zstd.libraries>linux/amd64/*,linux/aarch64/*,darwin/**</zstd.libraries>
   </properties>
 
   <dependencies>
@@ -160,8 +161,8 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- This is added below. -->
-              <excludeArtifactIds>rocksdbjni</excludeArtifactIds>
+              <!-- These are added below. -->
+              <excludeArtifactIds>rocksdbjni,zstd-jni</excludeArtifactIds>
               <outputDirectory>${distribution}/lib</outputDirectory>
             </configuration>
           </execution>
@@ -215,6 +216,14 @@
                     <zipfileset src="${org.rocksdb:rocksdbjni:jar}" includes="META-INF/**,org/**,${rocksdb.libraries}"/>
                   </zip>
                   <move file="${rocksdb}.new" tofile="${rocksdb}"/>
+                </sequential>
+                <property name="zstd" location="${distribution}/lib/zstd-jni-${zstd.version}.jar"/>
+                <uptodate property="zstd.there" srcfile="${com.github.luben:zstd-jni:jar}" targetfile="${zstd}"/>
+                <sequential unless:set="zstd.there">
+                  <zip destfile="${zstd}.new" encoding="UTF-8" modificationtime="${entries.time}">
+                    <zipfileset src="${com.github.luben:zstd-jni:jar}" includes="META-INF/**,*.class,com/**,${zstd.libraries}"/>
+                  </zip>
+                  <move file="${zstd}.new" tofile="${zstd}"/>
                 </sequential>
               </target>
             </configuration>

@@ -26,6 +26,8 @@
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
+      <!-- Not managed by the parent, which would override the version that Spark needs in the connector tests. -->
+      <version>${zstd.version}</version>
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>

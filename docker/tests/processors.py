@@ -19,7 +19,7 @@ for path in glob.glob(sys.argv[1] + "/lib/*.jar"):
             if name.endswith(".so"):
                 with jar.open(name) as library:
                     processors[part].add(int.from_bytes(library.read(20)[18:], "little"))
-assert "rocksdbjni" in processors, processors
+assert {"rocksdbjni", "zstd-jni"} <= processors.keys(), processors
 missing = [part for part, found in processors.items() if X86_64 in found and ARM_64 not in found and part not in OPTIONAL]
 if missing:
     print("\n".join(missing))

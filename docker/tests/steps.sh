@@ -140,14 +140,15 @@ build_image() (
   docker import /cache/jre.tar eclipse-temurin:17-jre-noble
   docker tag eclipse-temurin:17-jre-noble maven:3.9-eclipse-temurin-17 # Docker looks it up, although its stage does not run
   cp -a /images/headrace /root/build && cd /root/build
-  # Match the size of a published image, which is built from source with only two RocksDB native libraries.
-  python3 - lib/rocksdbjni-*.jar <<'END'
+  # Match the size of a published image, which is built from source with only two native libraries each for RocksDB and Zstandard.
+  python3 - lib/rocksdbjni-*.jar lib/zstd-jni-*.jar <<'END'
 import os, sys, zipfile
-with zipfile.ZipFile(sys.argv[1]) as jar, zipfile.ZipFile("/root/jar", "w", zipfile.ZIP_DEFLATED) as smaller:
-    for entry in jar.infolist():
-        if entry.filename.endswith(("-linux64.so", "-linux-aarch64.so", ".class")) or entry.filename.startswith("META-INF/"):
-            smaller.writestr(entry, jar.read(entry))
-os.replace("/root/jar", sys.argv[1])
+for path in sys.argv[1:]:
+    with zipfile.ZipFile(path) as jar, zipfile.ZipFile("/root/jar", "w", zipfile.ZIP_DEFLATED) as smaller:
+        for entry in jar.infolist():
+            if entry.filename.endswith(("-linux64.so", "-linux-aarch64.so", ".class")) or entry.filename.startswith(("META-INF/", "linux/")):
+                smaller.writestr(entry, jar.read(entry))
+    os.replace("/root/jar", path)
 END
   eval "$(sed -n 's/^# In the unpacked archive without Java: //p' docker/Dockerfile)" >/out/build.log 2>&1 ||
     {

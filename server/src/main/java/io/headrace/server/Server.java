@@ -3,10 +3,12 @@ package io.headrace.server;
 
 import io.headrace.platform.DaemonThreads;
 import io.headrace.server.settings.Settings;
+import io.headrace.tiering.compression.ZstdLibrary;
 import io.netty.util.internal.PlatformDependent;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -71,6 +73,23 @@ public final class Server<A> {
         } catch (IOException | RuntimeException e) {
             started.stop();
             throw StartException.of(e);
+        }
+    }
+
+    /**
+     * Loads the compression library, which a server needs to read stored data even if compression is disabled.
+     *
+     * @throws StartException if the library cannot be loaded
+     */
+    public static void loadCompression(Path data) {
+        try {
+            ZstdLibrary.load(data);
+        } catch (LinkageError e) {
+            String cause = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+            throw new StartException(
+                    "cannot load the Zstandard library (" + cause + "); run 'headrace prepare' as the owner of"
+                            + " the installation, or set java.io.tmpdir to a writable directory that is not mounted noexec",
+                    e);
         }
     }
 

@@ -167,6 +167,14 @@ final class ArchitectureTest {
             .resideInAnyPackage("org.rocksdb..");
 
     @ArchTest
+    static final ArchRule ZSTANDARD_STAYS_BEHIND_ITS_ADAPTER = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.headrace.tiering.compression..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("com.github.luben..");
+
+    @ArchTest
     static final ArchRule HADOOP_STAYS_BEHIND_ITS_ADAPTER = noClasses()
             .that()
             .resideOutsideOfPackage("io.headrace.tiering.hdfs..")

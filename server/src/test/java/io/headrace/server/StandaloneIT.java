@@ -272,6 +272,45 @@ final class StandaloneIT {
     }
 
     @Test
+    void loadsZstandardFromInstallationAtStartup() throws Exception {
+        assertThat(zstandardMapping(""))
+                .contains(ServerProcess.launcher()
+                        .toRealPath()
+                        .resolveSibling("lib")
+                        .toString());
+    }
+
+    @Test
+    void loadsZstandardWithoutPreparationOrTemporaryDirectory() throws Exception {
+        Path missing = temporary.resolve("missing");
+        assertThat(zstandardMapping("-Djava.library.path=" + missing + " -Djava.io.tmpdir=" + missing))
+                .contains("/data/libzstd-jni")
+                .endsWith("(deleted)");
+    }
+
+    @Test
+    void failsToStartWithoutZstandard() throws Exception {
+        String options = "-Xmx512m -DZstdNativePath=" + temporary.resolve("missing");
+        assertFails(
+                ServerProcess.standalone(options, temporary, temporary.resolve("data")),
+                1,
+                "cannot load the Zstandard library",
+                "headrace prepare");
+    }
+
+    private String zstandardMapping(String options) throws Exception {
+        assumeTrue(Files.exists(Path.of("/proc/self/maps")));
+        try (ServerProcess server =
+                ServerProcess.standalone("-Xmx512m " + options, temporary, temporary.resolve("data"))) {
+            server.awaitReady();
+            return Files.readAllLines(Path.of("/proc/" + server.pid() + "/maps")).stream()
+                    .filter(line -> line.contains("libzstd-jni"))
+                    .findFirst()
+                    .orElse("");
+        }
+    }
+
+    @Test
     void acceptsMultilineJvmOptions() throws Exception {
         String options = "-Xmx512m\n-XX:MaxDirectMemorySize=64m";
         try (ServerProcess doctor = ServerProcess.start(options, temporary, "doctor")) {

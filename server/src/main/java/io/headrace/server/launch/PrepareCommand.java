@@ -8,6 +8,7 @@ import io.headrace.server.demo.Demo;
 import io.headrace.server.doctor.Doctor;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
+import io.headrace.tiering.compression.ZstdLibrary;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.io.IOException;
@@ -31,12 +32,12 @@ final class PrepareCommand extends ServerCommand {
         Logging.setLevel(Settings.LogLevel.ERROR);
         PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         try {
-            String libraries = System.getProperty("java.library.path");
-            // The launcher puts the target directory first in the library path.
-            RocksCheckpointStore.unpackLibrary(
-                    Path.of(libraries.substring(0, libraries.indexOf(File.pathSeparatorChar))));
+            // The launcher puts the target directories first in the library path.
+            String[] directories = System.getProperty("java.library.path").split(File.pathSeparator, -1);
+            RocksCheckpointStore.unpackLibrary(Path.of(directories[0]));
+            ZstdLibrary.unpack(Path.of(directories[1]));
         } catch (IOException e) {
-            log().error("Failed to unpack the RocksDB library; it will be unpacked on every start", e);
+            log().error("Failed to unpack the native libraries; they will be unpacked on every start", e);
         }
         Main commands = new Main(
                 InputStream.nullInputStream(), discard, discard, console().environment());

@@ -171,6 +171,7 @@ public final class ClusterNode {
         DataDirectory directory = started.add(
                 "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
         Path data = directory.path();
+        Server.loadCompression(data);
         SessionFile session = new SessionFile(data.resolve(ClusterMembership.SESSION_FILE), directory.lockIdentity());
         ClusterMembership.Member self = membership.join(data, session);
         PartitionCounts counts = new PartitionCounts(

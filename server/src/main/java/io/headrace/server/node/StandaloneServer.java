@@ -94,6 +94,7 @@ public final class StandaloneServer {
                 "data directory",
                 DataDirectory.open(settings.get(Settings.DATA), PartitionCounts.NAME),
                 DataDirectory::close);
+        Server.loadCompression(data.path());
         Instant startTime = Instant.now();
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
         LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);

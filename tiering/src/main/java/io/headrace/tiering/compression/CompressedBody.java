@@ -5,7 +5,6 @@ import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
-import com.github.luben.zstd.util.Native;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.ReferenceCountUtil;
@@ -37,15 +36,6 @@ public final class CompressedBody {
     private static final Deque<ZstdDecompressCtx> DECOMPRESSORS = new ConcurrentLinkedDeque<>();
 
     private CompressedBody() {}
-
-    /**
-     * Loads the native library, which otherwise happens on first use. Blocks.
-     *
-     * @throws LinkageError if the library cannot be unpacked or loaded
-     */
-    public static void loadLibrary() {
-        Native.load();
-    }
 
     /** Compresses the readable bytes into a new direct buffer, or returns null if the body would exceed {@code maxBytes}. */
     public static @Nullable ByteBuf encode(ByteBuf data, int maxBytes) {
