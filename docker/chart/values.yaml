@@ -8,7 +8,7 @@
 image: headrace
 imagePullPolicy: IfNotPresent
 
-# JVM options. Heap and direct memory default to 1 GiB each and must fit within the memory limits below.
+# JVM options. Heap and direct memory follow the memory limits below. Explicit sizes must fit within them.
 javaOptions: ""
 
 # The single server, used unless cluster.enabled is set. It generates its certificate and admin account; see "helm get notes".

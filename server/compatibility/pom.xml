@@ -179,7 +179,7 @@
           <!-- The client sizes its thread pools by CPU count and starves during checkpoints with only two CPUs. -->
           <argLine>-Xmx${compat.heap} ${test.compilers} ${test.access} -XX:ActiveProcessorCount=8 -XX:MaxDirectMemorySize=1g -Djava.net.preferIPv4Stack=true</argLine>
           <environmentVariables>
-            <HEADRACE_JAVA_OPTS>${test.compilers}</HEADRACE_JAVA_OPTS>
+            <HEADRACE_JAVA_OPTS>-Xmx1g ${test.compilers}</HEADRACE_JAVA_OPTS>
           </environmentVariables>
           <systemPropertyVariables>
             <!-- Both client polling intervals default to two minutes. -->

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -30,7 +31,8 @@ record Payload(double averageBytes, Supplier<byte[]> events) {
     /** Returns the demo's Wikipedia edits, which repeat after 17 MB. {@code -Dserver.jar} names the file with them. */
     static Payload wikipediaEdits() throws IOException {
         try (ZipFile jar = new ZipFile(System.getProperty("server.jar"));
-                InputStream data = new GZIPInputStream(jar.getInputStream(jar.getEntry(EDITS)))) {
+                InputStream data = new GZIPInputStream(jar.getInputStream(
+                        Objects.requireNonNull(jar.getEntry(EDITS), jar.getName() + " lacks " + EDITS)))) {
             List<byte[]> edits = new String(data.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .map(line -> line.getBytes(StandardCharsets.UTF_8))

@@ -49,6 +49,10 @@ final class LocalClusterIT {
             assertThat(temporary.resolve("data/tier2")).doesNotExist();
             members = ProcessHandle.of(cluster.pid()).orElseThrow().children().toList();
             assertThat(members).hasSize(MEMBERS);
+            assertThat(members.get(0).info().arguments().map(List::of).orElseThrow())
+                    .filteredOn(option -> option.startsWith("-Xmx"))
+                    .as("the heap from HEADRACE_JAVA_OPTS comes last")
+                    .endsWith("-Xmx512m");
             // A request to a slow node is retried, and the retry may find that the resource already exists.
             run("scope", "create", "s", "--if-absent", "--controller", controllers);
             run("stream", "create", "s/t", "--if-absent", "--controller", controllers);

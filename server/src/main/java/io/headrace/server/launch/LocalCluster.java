@@ -78,8 +78,8 @@ final class LocalCluster {
      */
     private static final List<String> IGNORE_SIGINT = List.of("sh", "-c", "trap '' INT; exec \"$0\" \"$@\"");
 
-    /** Small memory limits, because seven processes share one machine. */
-    private static final List<String> MEMORY_OPTIONS = List.of("-Xms32m", "-Xmx384m", "-XX:MaxDirectMemorySize=384m");
+    /** System property with the nodes' memory limits. The launcher omits it if the user has set a limit. */
+    private static final String NODE_OPTIONS_PROPERTY = "headrace.cluster.node.options";
 
     private final Settings settings;
     private final StartedComponents started;
@@ -245,8 +245,13 @@ final class LocalCluster {
         Path log = directory.resolve(name + ".log");
         List<String> command = new ArrayList<>(IGNORE_SIGINT);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        // These include the memory limits, which the launcher has sized for one member.
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-        command.addAll(MEMORY_OPTIONS);
+        String nodeOptions = System.getProperty(NODE_OPTIONS_PROPERTY);
+        if (nodeOptions != null && arguments[0].equals("server")) {
+            command.addAll(List.of(nodeOptions.split(",", -1)));
+        }
+
         command.add("-D" + PARENT_PROPERTY + "=" + ProcessHandle.current().pid());
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
         command.addAll(List.of(arguments));

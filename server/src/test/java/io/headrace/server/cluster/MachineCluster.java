@@ -155,8 +155,8 @@ final class MachineCluster implements AutoCloseable {
         command.environment()
                 .put(
                         ServerProcess.JAVA_OPTIONS_VARIABLE,
-                        "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dvertx.disableDnsResolver=true -Djdk.net.hosts.file="
-                                + directory.resolve("hosts"));
+                        "-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dvertx.disableDnsResolver=true"
+                                + " -Djdk.net.hosts.file=" + directory.resolve("hosts"));
         return command;
     }
 

@@ -250,7 +250,7 @@ public final class Settings {
             MIN_CACHE_MIB,
             1 << 20,
             "Size of the cache for recently written and reloaded data, in MiB, shared by the server's"
-                    + " partitions. Defaults to a quarter of the direct memory limit, which is 1 GiB unless"
+                    + " partitions. Defaults to a quarter of the direct memory limit, which follows the machine unless"
                     + " HEADRACE_JAVA_OPTS sets -XX:MaxDirectMemorySize.");
 
     public static final Setting<Integer> JOURNAL_MIB = Setting.number(
