@@ -31,7 +31,10 @@ public final class Frame {
     static final int END_OF_BATCH = 0b1;
 
     private static final int MAGIC = 0x48524652;
+
+    /** Version 2 is taken: it marks a compressed frame in a BookKeeper ledger. */
     private static final int VERSION = 1;
+
     private static final int CRC_OFFSET = 32;
 
     private Frame() {}

@@ -73,7 +73,7 @@ final class BookKeeperLogOpener {
                 .write(
                         context.partition(),
                         stored.version(),
-                        raised,
+                        context.compression().isEnabled() ? raised.withCompression() : raised,
                         Callback.of(
                                 outcome -> loop.execute(() -> onEpochWritten(raised.epoch(), outcome)),
                                 this::failOnLoop));

@@ -65,6 +65,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private final BookieSpaceMonitor space;
     private final BookieProber prober;
     private final LeaseRenewer leases;
+    private final LogCompression compression = new LogCompression();
     private final Set<BookKeeperPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
 
     /** Tracks pending ledger closes: one party per closing ledger, plus one for the store. */
@@ -137,6 +138,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
                                 partition,
                                 loop,
                                 options,
+                                compression,
                                 nodes,
                                 ledgers,
                                 space,
@@ -193,6 +195,11 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     /** Returns the source of each bookie's latency and state. */
     public BookieProber prober() {
         return prober;
+    }
+
+    /** Returns the switch and the counters for the compression of entries. */
+    public LogCompression compression() {
+        return compression;
     }
 
     /** Returns the append statistics for each open log. */

@@ -61,6 +61,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
     private final Loop loop;
     private final OwnedDescriptor owned;
     private final LedgerChain chain;
+    private final LedgerEntryEncoder encoder;
     private final LedgerFrameReader reads;
     private final OwnershipLease lease;
 
@@ -101,8 +102,9 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.loop = context.loop();
         this.owned = owned;
         this.chain = chain;
+        this.encoder = new LedgerEntryEncoder(context, owned);
         this.pending = new PendingAppends(context.partition(), nextFrame, System::nanoTime);
-        this.current = new OpenLedger(context.ledgers(), newLedger, nextFrame, this::scheduleCompletion);
+        this.current = new OpenLedger(context.ledgers(), encoder, newLedger, nextFrame, this::scheduleCompletion);
         this.reads = new LedgerFrameReader(context, chain, epoch());
 
         this.lease = new OwnershipLease(context, epoch(), this::onLeaseRenewed, () -> fail(fencedException()));
@@ -227,6 +229,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 return;
             }
             lease.renewIfDue();
+            encoder.upgradeDescriptorIfNeeded();
             if (!mayDelete && lease.havePredecessorsExpired()) {
                 mayDelete = true;
                 deleteTruncated();
@@ -410,7 +413,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         }
         OpenLedger old = current;
         long firstFrame = nextFrame() - buffered.size();
-        current = new OpenLedger(context.ledgers(), ready, firstFrame, this::scheduleCompletion);
+        current = new OpenLedger(context.ledgers(), encoder, ready, firstFrame, this::scheduleCompletion);
         chain.add(firstFrame, ready);
         next = null;
         rolling = false;

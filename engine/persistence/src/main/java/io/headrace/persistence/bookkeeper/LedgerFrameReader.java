@@ -7,6 +7,7 @@ import io.headrace.engine.partition.Loop;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.DataFormatException;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.api.LedgerEntries;
@@ -14,7 +15,8 @@ import org.apache.bookkeeper.client.api.LedgerEntry;
 
 /**
  * Reads log frames in batches. BookKeeper reads are sized in entries rather than bytes (see {@link ReadBatchSizer}), so
- * frames that exceed the byte limit are discarded.
+ * frames that exceed the byte limit are discarded. The limit counts uncompressed bytes, and only the frames within it are
+ * decompressed, on the client's callback thread.
  */
 final class LedgerFrameReader {
     private final LogContext context;
@@ -50,11 +52,7 @@ final class LedgerFrameReader {
             if (cause != null) {
                 reopen(range, () -> onReadFailed(frame, cause, callback));
             } else {
-                List<ByteBuf> frames = extractFrames(entries, maxBytes);
-                loop.execute(() -> {
-                    batchSizer.recordUsage(frames.size(), count);
-                    callback.done(frames);
-                });
+                onRead(frame, count, entries, maxBytes, callback);
             }
         });
     }
@@ -63,21 +61,51 @@ final class LedgerFrameReader {
         return handle.getLength() / Math.max(1, handle.getLastAddConfirmed() + 1);
     }
 
-    private static List<ByteBuf> extractFrames(LedgerEntries entries, int maxBytes) {
+    private void onRead(long first, long count, LedgerEntries entries, int maxBytes, Callback<List<ByteBuf>> callback) {
+        List<ByteBuf> frames = new ArrayList<>();
+        double expansion;
         try (entries) {
-            List<ByteBuf> frames = new ArrayList<>();
-            long bytes = 0;
-            for (LedgerEntry entry : entries) {
-                // LedgerEntry.getLength() returns the cumulative ledger length, not the entry length.
-                ByteBuf frame = entry.getEntryBuffer();
-                bytes += frame.readableBytes();
-                if (!frames.isEmpty() && bytes > maxBytes) {
-                    break;
-                }
-                frames.add(frame.retain());
-            }
-            return frames;
+            expansion = extractFrames(entries, maxBytes, frames);
+        } catch (DataFormatException | RuntimeException | OutOfMemoryError | LinkageError e) {
+            LogException failure = decodingException(first + frames.size(), e);
+            frames.forEach(ByteBuf::release);
+            loop.execute(() -> callback.failed(failure));
+            return;
         }
+        loop.execute(() -> {
+            batchSizer.recordUsage(frames.size(), count, expansion);
+            callback.done(frames);
+        });
+    }
+
+    /** Adds the frames that fit to the list, and returns the ratio of uncompressed to stored bytes. */
+    private static double extractFrames(LedgerEntries entries, int maxBytes, List<ByteBuf> frames)
+            throws DataFormatException {
+        long bytes = 0;
+        long storedBytes = 0;
+        for (LedgerEntry entry : entries) {
+            // LedgerEntry.getLength() returns the cumulative ledger length, not the entry length.
+            ByteBuf stored = entry.getEntryBuffer();
+            storedBytes += stored.readableBytes();
+            bytes += LedgerEntryFormat.frameBytes(stored);
+            if (!frames.isEmpty() && bytes > maxBytes) {
+                break;
+            }
+            frames.add(LedgerEntryFormat.decode(stored));
+        }
+        return (double) bytes / Math.max(1, storedBytes);
+    }
+
+    /** A lack of memory or of the native library is a fault of this node, not of the data. */
+    private LogException decodingException(long frame, Throwable cause) {
+        String subject = "frame " + frame + " of log " + context.partition();
+        if (cause instanceof DataFormatException) {
+            return new LogException(LogException.Kind.CORRUPT, subject + " is corrupt: " + cause.getMessage(), cause);
+        }
+        return new LogException(
+                cause instanceof LogException e ? e.kind() : LogException.Kind.UNAVAILABLE,
+                "cannot decode " + subject + ": " + cause.getMessage(),
+                cause);
     }
 
     /**

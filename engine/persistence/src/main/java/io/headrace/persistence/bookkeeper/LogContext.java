@@ -15,6 +15,7 @@ record LogContext(
         String partition,
         Loop loop,
         LogOptions options,
+        LogCompression compression,
         LogDescriptorStore nodes,
         LedgerClient ledgers,
         BookieSpaceMonitor space,

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param writeQuorum the number of bookies that each frame is written to; at most {@code ensembleSize}
  * @param ackQuorum the number of bookies that must sync a frame before it is considered durable; at least
  *     {@code writeQuorum} - 1
- * @param rollBytes the ledger rollover size in bytes, and thus the granularity at which truncation frees space;
+ * @param rollBytes the ledger rollover size in uncompressed bytes, and thus the granularity at which truncation frees space;
  *     increased automatically once a log has thousands of ledgers
  * @param rollMillis the age at which a ledger rolls over before reaching {@code rollBytes}, if it holds at least 1 MiB
  * @param maxPendingBytes the maximum unacknowledged bytes per log; exceeding it fails the log

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OpenLedger implements AddCallback {
     private final LedgerHandle handle;
+    private final LedgerEntryEncoder encoder;
     private final long firstFrame;
     private final Runnable onProgress;
     private final long openedNanos = System.nanoTime();
@@ -31,7 +32,13 @@ final class OpenLedger implements AddCallback {
     private long bytes;
 
     /** @param onProgress called on any thread when {@link #acknowledged} or {@link #failure} changes */
-    OpenLedger(LedgerClient ledgers, LedgerHandle handle, long firstFrame, Runnable onProgress) {
+    OpenLedger(
+            LedgerClient ledgers,
+            LedgerEntryEncoder encoder,
+            LedgerHandle handle,
+            long firstFrame,
+            Runnable onProgress) {
+        this.encoder = encoder;
         this.handle = handle;
         this.firstFrame = firstFrame;
         this.onProgress = onProgress;
@@ -46,7 +53,7 @@ final class OpenLedger implements AddCallback {
         return firstFrame;
     }
 
-    /** Returns the number of bytes appended so far. */
+    /** Returns the number of bytes appended so far, before compression. */
     long bytes() {
         return bytes;
     }
@@ -94,7 +101,7 @@ final class OpenLedger implements AddCallback {
     void append(ByteBuf frame) {
         appended++;
         bytes += frame.readableBytes();
-        handle.asyncAddEntry(frame, this, null);
+        handle.asyncAddEntry(encoder.encode(frame), this, null);
     }
 
     @Override

@@ -5,12 +5,15 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.testkit.log.LogStoreContract;
+import io.headrace.tiering.compression.CompressionPolicy;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.bookkeeper.client.AsyncCallback;
@@ -21,6 +24,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BookKeeperLogStoreTest extends LogStoreContract {
     @TempDir
@@ -38,6 +43,8 @@ class BookKeeperLogStoreTest extends LogStoreContract {
         LogOptions options = LogOptions.of(ensemble.connectString());
         store = BookKeeperLogStore.connect(options);
         rolling = BookKeeperLogStore.connect(options.withRollBytes(10_000));
+        store.compression().setCondition(() -> true);
+        rolling.compression().setCondition(() -> true);
     }
 
     @AfterAll
@@ -133,5 +140,57 @@ class BookKeeperLogStoreTest extends LogStoreContract {
             assertThat(log.read(next, 1, 330)).isLessThan(15);
             assertThat(log.read(next, 1, 330)).isEqualTo(6);
         }
+    }
+
+    @Test
+    void compressesOnlyAfterUpgradingDescriptor() throws InterruptedException {
+        try (BookKeeperLogStore upgraded = BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()))) {
+            CompressionPolicy policy = upgraded.compression().policy();
+            PartitionLog log = open(upgraded);
+            append(log, 1);
+            assertThat(storedDescriptor().allowsCompression()).isFalse();
+            await(this.<Done>call(appended -> {
+                upgraded.compression().setCondition(() -> true);
+                log.append(2, buffer(bytes(2)), appended);
+            }));
+            assertThat(policy.outputBytes()).isPositive().isEqualTo(policy.inputBytes());
+
+            eventually("the descriptor is upgraded", () -> storedDescriptor().allowsCompression());
+            truncate(log, 1); // completes after the owner has learned of the upgrade
+            append(log, 3);
+            long saved = policy.inputBytes() - policy.outputBytes();
+            assertThat(saved).isPositive();
+
+            upgraded.compression().setCondition(() -> false);
+            PartitionLog next = open(upgraded);
+            append(next, 4);
+            assertThat(policy.inputBytes() - policy.outputBytes()).isEqualTo(saved);
+            assertThat(storedDescriptor().allowsCompression()).isTrue();
+            assertThatFramesAre(next, 1, 4);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "02000008000000000028b52ffd60000703400000, CORRUPT, does not match its length and checksum",
+        "027fffffff00000000, CORRUPT, 2147483647 is not between 1 and 1048576",
+        "02, CORRUPT, has only 0 bytes",
+        "03, UNSUPPORTED_FORMAT, version 3: the data has a newer format"
+    })
+    void reportsEntryThatCannotBeDecoded(String hex, LogException.Kind kind, String reason) {
+        PartitionLog log = open();
+        append(log, 1);
+        await(appendAsync(log, 2, HexFormat.of().parseHex("48524652" + hex)));
+        append(log, 3);
+        assertFails(kind, () -> readBatch(log, 2, 1));
+        assertThatThrownBy(() -> readBatch(log, 1, 1 << 20))
+                .hasMessageContainingAll("frame 2 of log " + partition, reason);
+        assertThatFramesAre(log, 3, 3);
+    }
+
+    private LogDescriptor storedDescriptor() {
+        LogDescriptorStore.VersionedDescriptor stored =
+                await(call(read -> store.nodes().read(partition, read)));
+        return stored.descriptor();
     }
 }

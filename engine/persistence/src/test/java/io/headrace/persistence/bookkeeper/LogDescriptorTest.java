@@ -21,7 +21,8 @@ class LogDescriptorTest {
             new UUID(0x0123456789ABCDEFL, 0xFEDCBA9876543210L),
             12,
             List.of(new Checkpoint("42", 11)),
-            List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)));
+            List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)),
+            false);
 
     /**
      * {@link #DESCRIPTOR} plus an older checkpoint, encoded in format version 3. Do not change: existing znodes use
@@ -45,6 +46,16 @@ class LogDescriptorTest {
     }
 
     @Test
+    void usesFormat4OnceCompressionIsAllowed() {
+        String version4 = VERSION_3.replace("48524c4403", "48524c4404").replace("3e58387f", "0dde911a");
+        assertThat(HexFormat.of()
+                        .formatHex(WITH_TWO_CHECKPOINTS.withCompression().encode()))
+                .isEqualTo(version4);
+        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(version4)))
+                .isEqualTo(WITH_TWO_CHECKPOINTS.withCompression());
+    }
+
+    @Test
     void roundTripsEmptyDescriptor() {
         assertThat(LogDescriptor.decode(LogDescriptor.empty().encode())).isEqualTo(LogDescriptor.empty());
     }
@@ -65,12 +76,12 @@ class LogDescriptorTest {
     @Test
     void rejectsNewerFormatVersion() {
         byte[] newer = DESCRIPTOR.encode();
-        newer[4] = 4;
+        newer[4] = 5;
         CRC32C crc = new CRC32C();
         crc.update(newer, 0, newer.length - 4);
         ByteBuffer.wrap(newer).putInt(newer.length - 4, (int) crc.getValue());
         assertThatThrownBy(() -> LogDescriptor.decode(newer))
-                .hasMessageContainingAll("unsupported format version 4", "newer format");
+                .hasMessageContainingAll("unsupported format version 5", "newer format");
     }
 
     @Test

@@ -27,7 +27,7 @@ class ReadBatchSizerTest {
                     used++;
                 }
             }
-            batchSizer.recordUsage(used, count);
+            batchSizer.recordUsage(used, count, 1);
             fetched += bytes;
             position += used;
             reads++;
@@ -49,5 +49,11 @@ class ReadBatchSizerTest {
         Arrays.fill(sizes, 10_000);
         assertThat(fetch(sizes, 0)).isEqualTo(1_000_000_000);
         assertThat(reads).isLessThan(1_000);
+    }
+
+    @Test
+    void countsUncompressedBytes() {
+        batchSizer.recordUsage(100, 100, 4);
+        assertThat(batchSizer.next(MAX_BYTES / 64, MAX_BYTES)).isEqualTo(16);
     }
 }

@@ -17,6 +17,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Test;
  * time, override {@link #loop}, {@link #stop} and {@link #await}.
  */
 public abstract class LogStoreContract {
-    private static final int FRAME_BYTES = 1_000;
+    private static final int FRAME_BYTES = 1_100;
     private static final int ROLLING_FRAMES = 200;
 
     private final ThreadLoop threadLoop = new ThreadLoop();
@@ -194,6 +195,21 @@ public abstract class LogStoreContract {
         assertThat(readBatch(log, 1, 5 * FRAME_BYTES)).hasSizeBetween(1, 5);
         assertThat(readBatch(log, 3, 1)).hasSize(1);
         assertThat(readBatch(log, 20, 1 << 20)).hasSize(1);
+    }
+
+    @Test
+    void limitsReadsOfCompressibleFramesByTheirOriginalSize() {
+        byte[] zeros = new byte[Frame.MAX_BYTES / 16];
+        PartitionLog log = open();
+        for (long frame = 1; frame <= 12; frame++) {
+            await(appendAsync(log, frame, zeros));
+        }
+        PartitionLog next = open();
+        for (long frame = 1; frame <= 12; frame++) {
+            assertThat(readBatch(next, frame, 2 * zeros.length))
+                    .hasSizeBetween(1, 2)
+                    .containsOnly(zeros);
+        }
     }
 
     @Test
@@ -424,10 +440,11 @@ public abstract class LogStoreContract {
                 .isEqualTo(kind));
     }
 
+    /** Returns a frame's content. Most frames are compressible, and the others make a compressing store back off. */
     protected static byte[] bytes(long frame) {
-        byte[] bytes = new byte[FRAME_BYTES];
-        new Random(frame).nextBytes(bytes);
-        return bytes;
+        byte[] random = new byte[frame % 60 == 0 ? FRAME_BYTES : FRAME_BYTES / 2];
+        new Random(frame).nextBytes(random);
+        return Arrays.copyOf(random, FRAME_BYTES);
     }
 
     protected static ByteBuf buffer(byte[] bytes) {
