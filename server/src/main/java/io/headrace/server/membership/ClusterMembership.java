@@ -11,6 +11,7 @@ import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
@@ -32,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,8 +73,9 @@ public final class ClusterMembership {
      *
      * @param facts the cluster ID and partition layout
      * @param node the node name
+     * @param storedLevel the feature level that the cluster metadata allowed when the node joined
      */
-    public record Member(ClusterMetadata facts, String node) {}
+    public record Member(ClusterMetadata facts, String node, FeatureLevel storedLevel) {}
 
     private final Settings settings;
     private final String zooKeeper;
@@ -93,8 +96,24 @@ public final class ClusterMembership {
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
             session.closePreviousSession(zooKeeper, sessionMillis);
             awaitNameAvailable(admin, node);
-            return new Member(facts, node);
+            return new Member(facts, node, admin.storedLevel());
         }
+    }
+
+    /**
+     * Starts the component that decides which stored formats this node may write.
+     *
+     * @param liveLevel supplies the lowest level of the live nodes, or the baseline while that is unknown
+     */
+    public FormatUpgrader startFormatUpgrader(Member self, Supplier<FeatureLevel> liveLevel) {
+        FormatUpgrader upgrader = new FormatUpgrader(
+                self.storedLevel(), liveLevel, settings.get(Settings.FORMAT_UPGRADE_DELAY), level -> {
+                    try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
+                        return admin.view().featureLevel().supports(level) && admin.raiseStoredLevel(level);
+                    }
+                });
+        upgrader.start();
+        return upgrader;
     }
 
     /** Returns the slot tables for a new cluster with these settings. */

@@ -29,6 +29,7 @@ import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.Scrubber;
 import io.headrace.server.membership.ClusterMembership;
 import io.headrace.server.membership.ClusterState;
+import io.headrace.server.membership.FormatUpgrader;
 import io.headrace.server.membership.HandoverTracker;
 import io.headrace.server.membership.NodeLoadSampler;
 import io.headrace.server.membership.NodeRelay;
@@ -44,6 +45,7 @@ import io.headrace.server.ports.PreboundPorts;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.security.ServerSecurity;
+import io.headrace.server.settings.CompressionType;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterStorage;
@@ -201,7 +203,7 @@ public final class ClusterNode {
                 tier2,
                 all.segments,
                 all.streams,
-                () -> registry.isConnected() ? all.state.view().featureLevel() : FeatureLevel.BASELINE);
+                startFormatUpgrader(self, registry, all.state, logs)::writableLevel);
         NodeMetrics metrics = new NodeMetrics();
         CommandBus<?, ?> bus = startCommandBuses(vertx, self.node(), all, metrics);
         TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
@@ -275,6 +277,19 @@ public final class ClusterNode {
                 nodeInfo.store().toString(),
                 nodeInfo.http().toString(),
                 security.readyFields());
+    }
+
+    private FormatUpgrader startFormatUpgrader(
+            ClusterMembership.Member self, ZooKeeperRegistry registry, ClusterState state, BookKeeperLogStore logs) {
+        FormatUpgrader formats = started.add(
+                "format upgrader",
+                membership.startFormatUpgrader(
+                        self, () -> registry.isConnected() ? state.view().featureLevel() : FeatureLevel.BASELINE),
+                FormatUpgrader::close);
+        if (settings.get(Settings.COMPRESSION) == CompressionType.ZSTD) {
+            logs.compression().setCondition(() -> formats.writableLevel().supports(FeatureLevel.COMPRESSION));
+        }
+        return formats;
     }
 
     /** Returns the port settings for this node's roles. */

@@ -16,6 +16,9 @@ import java.util.List;
 public record ClusterMetadata(String id, List<Integer> segments, List<Integer> streams) {
     private static final int FORMAT = 1;
 
+    /** Adds the stored feature level. Version 0.3.0 refuses to start when it finds this format. */
+    private static final int FORMAT_WITH_LEVEL = 2;
+
     public ClusterMetadata {
         segments = List.copyOf(segments);
         streams = List.copyOf(streams);
@@ -46,6 +49,16 @@ public record ClusterMetadata(String id, List<Integer> segments, List<Integer> s
                 .put("streams", new JsonArray(streams));
     }
 
+    /** Returns the JSON representation, which only versions that support {@code level} can parse. */
+    public JsonObject toJson(FeatureLevel level) {
+        return toJson().put("format", FORMAT_WITH_LEVEL).put("level", level.number());
+    }
+
+    /** Returns the highest level that stored metadata allows. The levels up to {@link FeatureLevel#HISTORY_EXPIRY} are not stored. */
+    public static FeatureLevel storedLevel(JsonObject json) {
+        return new FeatureLevel(json.getInteger("level", FeatureLevel.HISTORY_EXPIRY.number()));
+    }
+
     /**
      * Parses the output of {@link #toJson}.
      *
@@ -53,9 +66,15 @@ public record ClusterMetadata(String id, List<Integer> segments, List<Integer> s
      */
     public static ClusterMetadata fromJson(JsonObject json) {
         try {
-            if (json.getInteger("format") != FORMAT) {
-                throw new IllegalArgumentException(
-                        "unsupported cluster metadata format " + json.getInteger("format") + ", expected " + FORMAT);
+            int format = json.getInteger("format");
+            if (format != FORMAT && format != FORMAT_WITH_LEVEL) {
+                throw new IllegalArgumentException("unsupported cluster metadata format " + format
+                        + ", expected at most " + FORMAT_WITH_LEVEL + "; upgrade Headrace");
+            }
+            if (!FeatureLevel.LATEST.supports(storedLevel(json))) {
+                throw new IllegalArgumentException("the cluster requires feature level "
+                        + storedLevel(json).number() + ", but this version has level " + FeatureLevel.LATEST.number()
+                        + "; upgrade Headrace");
             }
             return new ClusterMetadata(
                     json.getString("id"),

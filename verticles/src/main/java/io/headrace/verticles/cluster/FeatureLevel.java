@@ -4,7 +4,8 @@ package io.headrace.verticles.cluster;
 /**
  * Numbers the sets of stored formats and messages that a node understands. Each node registers {@link #LATEST}, and the
  * cluster uses the lowest level of its live nodes. A new format gets a new level, and may be written only while
- * {@link ClusterView#featureLevel} {@linkplain #supports supports} that level.
+ * {@link ClusterView#featureLevel} {@linkplain #supports supports} that level. From {@link #COMPRESSION} on, the level of a
+ * stored format must first be {@linkplain ClusterMetadata#storedLevel stored}, which keeps older nodes from starting.
  *
  * @param number the level, which exceeds that of {@link #LATEST} for a newer node
  */

@@ -5,6 +5,7 @@ import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.log.LogException;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
 import io.headrace.verticles.cluster.PartitionAssignment;
@@ -118,17 +119,50 @@ public final class ClusterAdmin implements AutoCloseable {
         return bytes(path, stat).isPresent() ? stat.getCzxid() : Long.MAX_VALUE;
     }
 
-    /** Returns the cluster metadata, initializing it to {@code proposed} if it does not exist. */
+    /** Returns the cluster metadata, initializing it to {@code proposed} and the latest feature level if it does not exist. */
     public ClusterMetadata getOrCreateMetadata(ClusterMetadata proposed) throws InterruptedException {
         create(RegistryPaths.ROOT, NO_DATA);
-        create(RegistryPaths.METADATA, proposed.toJson().toBuffer().getBytes());
+        create(
+                RegistryPaths.METADATA,
+                proposed.toJson(FeatureLevel.LATEST).toBuffer().getBytes());
         return metadata().orElseThrow();
     }
 
     /** Replaces the cluster metadata, which a node may have created on an empty ZooKeeper. Used only for a rebuild. */
     public void replaceMetadata(ClusterMetadata metadata) throws InterruptedException {
         getOrCreateMetadata(metadata);
-        set(RegistryPaths.METADATA, metadata.toJson().toBuffer().getBytes());
+        set(
+                RegistryPaths.METADATA,
+                metadata.toJson(FeatureLevel.LATEST).toBuffer().getBytes());
+    }
+
+    /** Returns the stored feature level of an existing cluster. */
+    public FeatureLevel storedLevel() throws InterruptedException {
+        return ClusterMetadata.storedLevel(
+                new JsonObject(data(RegistryPaths.METADATA).orElseThrow()));
+    }
+
+    /**
+     * Raises the stored feature level of an existing cluster, unless it is already as high. Older nodes can then no longer start.
+     *
+     * @return false if the metadata has changed concurrently, in which case the caller should retry
+     */
+    public boolean raiseStoredLevel(FeatureLevel level) throws InterruptedException {
+        Stat stat = new Stat();
+        JsonObject json = new JsonObject(data(RegistryPaths.METADATA, stat).orElseThrow());
+        try {
+            if (!ClusterMetadata.storedLevel(json).supports(level)) {
+                client.setData(
+                        RegistryPaths.METADATA,
+                        ClusterMetadata.fromJson(json).toJson(level).toBuffer().getBytes(),
+                        stat.getVersion());
+            }
+            return true;
+        } catch (KeeperException.BadVersionException e) {
+            return false;
+        } catch (KeeperException e) {
+            throw toClusterException(RegistryPaths.METADATA, e);
+        }
     }
 
     /**

@@ -5,7 +5,7 @@ package io.headrace.verticles.zookeeper;
 final class RegistryPaths {
     static final String ROOT = "/headrace";
 
-    /** The immutable cluster metadata, written by the first node. */
+    /** The immutable cluster metadata, written by the first node, and the stored feature level. */
     static final String METADATA = ROOT + "/cluster";
 
     /** Identity of the long-term storage that all nodes share. */

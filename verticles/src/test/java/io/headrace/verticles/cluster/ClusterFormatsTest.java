@@ -132,8 +132,12 @@ final class ClusterFormatsTest {
         assertThat(read).isEqualTo(metadata);
         assertThat(read.segmentsPartitions()).isEqualTo(4);
         assertThat(read.streamsPartitions()).isEqualTo(1);
-        assertThatThrownBy(() -> ClusterMetadata.fromJson(metadata.toJson().put("format", 2)))
-                .hasMessageContaining("format 2");
+        assertThat(ClusterMetadata.fromJson(metadata.toJson(FeatureLevel.LATEST)))
+                .isEqualTo(metadata);
+        assertThatThrownBy(() -> ClusterMetadata.fromJson(metadata.toJson(new FeatureLevel(99))))
+                .hasMessageContainingAll("requires feature level 99", "upgrade Headrace");
+        assertThatThrownBy(() -> ClusterMetadata.fromJson(metadata.toJson().put("format", 3)))
+                .hasMessageContaining("format 3");
         assertThatThrownBy(() -> ClusterMetadata.fromJson(new JsonObject()))
                 .isInstanceOf(IllegalArgumentException.class);
     }

@@ -10,11 +10,14 @@ import java.util.List;
  * The contents of a journal's {@code format} file.
  *
  * @param identity a random ID that is never exposed to clients
+ * @param isCurrent false for version 3. Version 4 has the same journal files, but keeps Headrace 0.3.0 from starting, which
+ *     would report compressed and self-describing chunks as damaged
  */
-record JournalFormat(long identity) {
+record JournalFormat(long identity, boolean isCurrent) {
     static final String FILE = "format";
 
-    private static final String VERSION = "headrace journal 3";
+    private static final String VERSION = "headrace journal 4";
+    private static final String BASELINE_VERSION = "headrace journal 3";
     private static final List<String> OLDER_VERSIONS = List.of("headrace journal 1", "headrace journal 2");
     private static final String IDENTITY = "identity ";
 
@@ -23,7 +26,7 @@ record JournalFormat(long identity) {
 
     /** Creates the format for a new journal, with a random identity. */
     static JournalFormat random() {
-        return new JournalFormat(new SecureRandom().nextLong());
+        return new JournalFormat(new SecureRandom().nextLong(), true);
     }
 
     /**
@@ -35,16 +38,18 @@ record JournalFormat(long identity) {
     static JournalFormat read(JournalDirectory directory) throws IOException {
         List<String> lines = ChecksummedTextFile.read(directory, FILE).lines().toList();
         String version = lines.isEmpty() ? "" : lines.get(0);
-        if (!version.equals(VERSION) && !OLDER_VERSIONS.contains(version)) {
+        boolean isSupported = version.equals(VERSION) || version.equals(BASELINE_VERSION);
+        if (!isSupported && !OLDER_VERSIONS.contains(version)) {
             throw LogException.newerFormat(directory + " has unsupported version \"" + version + "\"");
         }
-        if (!version.equals(VERSION) || !lines.get(2).equals(FIRST_MASKED)) {
+        if (!isSupported || !lines.get(2).equals(FIRST_MASKED)) {
             throw LogException.olderFormat(directory.toString());
         }
-        return new JournalFormat(Long.parseUnsignedLong(lines.get(1).substring(IDENTITY.length()), 16));
+        return new JournalFormat(
+                Long.parseUnsignedLong(lines.get(1).substring(IDENTITY.length()), 16), version.equals(VERSION));
     }
 
-    /** Durably writes the format file. */
+    /** Durably writes the format file in the current version. */
     void write(JournalDirectory directory) throws IOException {
         ChecksummedTextFile.write(
                 directory, FILE, VERSION + "\n" + IDENTITY + Long.toHexString(identity) + "\n" + FIRST_MASKED + "\n");

@@ -62,6 +62,10 @@ final class JournalRecovery {
                 .orElse(0);
         recovery.sealTail();
         recovery.retireSurplusFiles();
+        if (!format.isCurrent()) {
+            format.write(directory);
+            LOG.info("Upgraded the format of {}; version 0.3.0 can no longer open it", directory);
+        }
         Journal journal =
                 new Journal(directory, format, fileBytes, recovery.files, recovery.end, newest, recovery.spares);
         return new RecoveryResult(journal, recovery.partitions());

@@ -133,9 +133,26 @@ class CorruptJournalDirectoryTest {
     }
 
     @Test
+    void upgradesBaselineFormatOnlyAfterSuccessfulRecovery() throws IOException {
+        JournalDirectory files = new FileSystemDirectory(directory);
+        String current = ChecksummedTextFile.read(files, "format");
+        assertThat(current).startsWith("headrace journal 4\n");
+        ChecksummedTextFile.write(files, "format", current.replace("journal 4", "journal 3"));
+        Path file = directory.resolve(JournalFile.name(2));
+        byte[] content = Files.readAllBytes(file);
+        Files.delete(file);
+        assertRejected("missing");
+        assertThat(JournalFormat.read(files).isCurrent()).isFalse();
+
+        Files.write(file, content);
+        JournalLogStore.open(options(directory), reason -> {}).close();
+        assertThat(ChecksummedTextFile.read(files, "format")).isEqualTo(current);
+    }
+
+    @Test
     void rejectsNewerFormatVersion() throws IOException {
-        ChecksummedTextFile.write(new FileSystemDirectory(directory), "format", "headrace journal 4\nidentity 1\n");
-        assertRejected(LogException.class, "\"headrace journal 4\": the data has a newer format");
+        ChecksummedTextFile.write(new FileSystemDirectory(directory), "format", "headrace journal 5\nidentity 1\n");
+        assertRejected(LogException.class, "\"headrace journal 5\": the data has a newer format");
     }
 
     @ParameterizedTest

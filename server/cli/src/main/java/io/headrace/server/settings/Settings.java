@@ -407,6 +407,14 @@ public final class Settings {
             "Cluster only: time between load reports. An imbalance must last for three reports before partitions"
                     + " move. Use the same value on all nodes.");
 
+    public static final Setting<Duration> FORMAT_UPGRADE_DELAY = Setting.duration(
+            "format-upgrade-delay",
+            Duration.ofSeconds(1),
+            Duration.ofDays(30),
+            Duration.ofMinutes(10),
+            "Cluster only: time without an older node after which an upgraded cluster enables new stored formats, such as"
+                    + " compression. Older nodes can then no longer start. Use the same value on all nodes.");
+
     public static final Setting<Quorums> BOOKIES = new Setting<>(
             "bookies",
             "E/W/A",
@@ -565,6 +573,7 @@ public final class Settings {
             WEIGHT,
             BALANCE_THRESHOLD,
             BALANCE_INTERVAL,
+            FORMAT_UPGRADE_DELAY,
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
@@ -590,6 +599,7 @@ public final class Settings {
             WEIGHT,
             BALANCE_THRESHOLD,
             BALANCE_INTERVAL,
+            FORMAT_UPGRADE_DELAY,
             BOOKIES,
             BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
