@@ -65,6 +65,8 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
 
     @Override
     public ClientAuthProvider newProvider(ClientConnectionPeer connection, GenericCallback<Void> completed) {
+        // This is BookKeeper's only hook for a new client connection.
+        AddRequestEncoder.install(contextOf(completed).pipeline());
         AuthToken expected = AuthToken.wrap(bookieOf(connection).getBytes(StandardCharsets.UTF_8));
         return new ClientAuthProvider() {
             private @Nullable GenericCallback<AuthToken> sender;
@@ -93,6 +95,14 @@ public final class BookieIdentityCheck implements ClientAuthProvider.Factory {
                 completed.operationComplete(BKException.Code.OK, null);
             }
         };
+    }
+
+    private static ChannelHandlerContext contextOf(GenericCallback<Void> completed) {
+        try {
+            return (ChannelHandlerContext) FieldUtils.readField(completed, "ctx", true);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("cannot access the channel of the connection", e);
+        }
     }
 
     private static String bookieOf(ClientConnectionPeer connection) {

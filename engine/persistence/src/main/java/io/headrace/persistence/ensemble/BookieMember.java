@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.persistence.bookkeeper.AddRequestDecoder;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieIdentityCheck;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
@@ -214,6 +215,7 @@ public final class BookieMember implements AutoCloseable {
         requests.pipeline()
                 .addBefore(requests.name(), null, new ResponseGate(lease))
                 .addBefore(requests.name(), null, new ProbeResponseDelayer(disk));
+        AddRequestDecoder.install(requests.pipeline());
         ChannelConfig socket = requests.channel().config();
         socket.setOption(ChannelOption.SO_KEEPALIVE, true);
         if (socket instanceof EpollSocketChannelConfig epoll) {

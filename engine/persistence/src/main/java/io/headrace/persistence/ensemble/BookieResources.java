@@ -19,7 +19,7 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
                 Runtime.getRuntime().availableProcessors(), PlatformDependent.maxDirectMemory(), diskBytes);
     }
 
-    /** Returns the size of each thread pool. There are four pools, and the machine often also runs a node. */
+    /** Returns the size of each thread pool. There are three pools, and the machine often also runs a node. */
     int threads() {
         return (int) Math.max(1, Math.min(processors / 4, directBytes / DIRECT_BYTES_PER_THREAD));
     }

@@ -35,6 +35,9 @@ final class BookieSettings {
     /** Journal queue limit. When it is exceeded, the bookie stops reading from its clients. */
     private static final long JOURNAL_QUEUE_MIB = 32;
 
+    /** The default of 64 KiB would split a frame into 16 system calls, in both the journal and the entry log. */
+    private static final int WRITE_BUFFER_KIB = 512;
+
     private BookieSettings() {}
 
     static ServerConfiguration of(BookieOptions options) throws IOException {
@@ -90,6 +93,7 @@ final class BookieSettings {
         conf.setJournalMaxGroupWaitMSec(1);
         // Journal files older than the last checkpoint are not needed.
         conf.setMaxBackupJournals(0);
+        conf.setJournalWriteBufferSizeKB(WRITE_BUFFER_KIB);
         conf.setProperty("journalMaxMemorySizeMb", JOURNAL_QUEUE_MIB);
         // Evicting journal pages from the page cache requires JDK internals that are not accessible by default.
         conf.setJournalRemovePagesFromCache(false);
@@ -113,6 +117,7 @@ final class BookieSettings {
         conf.setProperty("dbStorage_rocksDB_logLevel", "warn");
         // The default read buffer is only 512 bytes.
         conf.setReadBufferBytes(128 << 10);
+        conf.setWriteBufferBytes(WRITE_BUFFER_KIB << 10);
         // After a minute, most entry logs contain only deleted ledgers and can be removed without compaction.
         conf.setGcWaitTime(TimeUnit.MINUTES.toMillis(1));
         conf.setMinorCompactionInterval(TimeUnit.HOURS.toSeconds(1));
@@ -144,7 +149,10 @@ final class BookieSettings {
 
     private static void configureThreads(ServerConfiguration conf, int threads) {
         conf.setServerNumIOThreads(threads);
-        conf.setNumAddWorkerThreads(threads);
+        // The I/O threads add entries themselves, as AddRequestDecoder requires. That saves a thread switch per entry,
+        // and a
+        // slow disk pauses reading instead of filling a queue that has no limit in bytes.
+        conf.setNumAddWorkerThreads(0);
         conf.setNumReadWorkerThreads(threads);
         conf.setNumHighPriorityWorkerThreads(threads);
         conf.setNumLongPollWorkerThreads(1);

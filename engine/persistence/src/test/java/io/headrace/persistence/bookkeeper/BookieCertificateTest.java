@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.log.LogException;
+import io.headrace.engine.partition.Frame;
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.ensemble.TestZooKeeper;
@@ -69,8 +70,11 @@ final class BookieCertificateTest {
     }
 
     private static void write(LogOptions options) throws InterruptedException {
-        try (BookKeeperLogStore logs = BookKeeperLogStore.connect(options)) {
+        try (BookKeeperLogStore logs = BookKeeperLogStore.connect(options);
+                TestLog frames = new TestLog("large", Frame.MAX_BYTES)) {
             logs.verifyWritable();
+            frames.append(frames.open(logs), 3);
+            frames.read(frames.open(logs), 1, 3);
         }
     }
 }
