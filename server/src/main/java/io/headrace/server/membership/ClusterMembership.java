@@ -103,15 +103,11 @@ public final class ClusterMembership {
     /**
      * Starts the component that decides which stored formats this node may write.
      *
-     * @param liveLevel supplies the lowest level of the live nodes, or the baseline while that is unknown
+     * @param view supplies the current view, or an empty one while ZooKeeper is unreachable
      */
-    public FormatUpgrader startFormatUpgrader(Member self, Supplier<FeatureLevel> liveLevel) {
+    public FormatUpgrader startFormatUpgrader(Member self, Supplier<ClusterView> view) {
         FormatUpgrader upgrader = new FormatUpgrader(
-                self.storedLevel(), liveLevel, settings.get(Settings.FORMAT_UPGRADE_DELAY), level -> {
-                    try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
-                        return admin.view().featureLevel().supports(level) && admin.raiseStoredLevel(level);
-                    }
-                });
+                self.storedLevel(), view, settings.get(Settings.FORMAT_UPGRADE_DELAY), new ZooKeeperUpdater());
         upgrader.start();
         return upgrader;
     }
@@ -277,5 +273,21 @@ public final class ClusterMembership {
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
         return true;
+    }
+
+    private final class ZooKeeperUpdater implements FormatUpgrader.ClusterUpdater {
+        @Override
+        public boolean raise(FeatureLevel level) throws InterruptedException {
+            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
+                return admin.view().featureLevel().supports(level) && admin.raiseStoredLevel(level);
+            }
+        }
+
+        @Override
+        public void drain(String node) throws InterruptedException {
+            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
+                admin.setWeight(node, 0);
+            }
+        }
     }
 }

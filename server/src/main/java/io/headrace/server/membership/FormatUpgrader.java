@@ -2,8 +2,11 @@
 package io.headrace.server.membership;
 
 import io.headrace.platform.DaemonThreads;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.FeatureLevel;
+import io.headrace.verticles.cluster.NodeInfo;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -15,34 +18,41 @@ import org.slf4j.LoggerFactory;
  * Completes a rolling upgrade by raising the cluster's stored feature level, which keeps older nodes from starting. An older
  * node that is merely restarting is not among the live nodes, so these must first support the level for a whole delay.
  *
- * <p>An older node that was suspended for longer rejoins without reading the stored level. It then lowers the live level, and
- * rejects the partitions that already have a newer format. Checks run on a dedicated thread, because they block.
+ * <p>An older node that was suspended for longer rejoins without reading the stored level. It could not open its share of the
+ * partitions, so it is drained. It also lowers the writable level until it leaves. Checks run on a dedicated thread, because they block.
  */
 public final class FormatUpgrader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FormatUpgrader.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-    /** Stores a level durably. */
-    interface LevelStore {
-        /** Returns false if the attempt must be repeated later. */
+    /** An older tool that changes a weight drops the level from the registration, which the node restores within a second. */
+    private static final int CHECKS_BEFORE_DRAIN = 3;
+
+    /** Changes the cluster state in ZooKeeper. */
+    interface ClusterUpdater {
+        /** Stores a level durably. Returns false if the attempt must be repeated later. */
         boolean raise(FeatureLevel level) throws InterruptedException;
+
+        void drain(String node) throws InterruptedException;
     }
 
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("format-upgrader"));
-    private final Supplier<FeatureLevel> liveLevel;
+    private final Supplier<ClusterView> view;
     private final Duration delay;
-    private final LevelStore store;
+    private final ClusterUpdater cluster;
     private volatile FeatureLevel storedLevel;
 
     /** Counting checks instead of reading a clock excludes the time for which this process was suspended. */
     private long passedChecks;
 
-    FormatUpgrader(FeatureLevel storedLevel, Supplier<FeatureLevel> liveLevel, Duration delay, LevelStore store) {
+    private long checksWithOlderNodes;
+
+    FormatUpgrader(FeatureLevel storedLevel, Supplier<ClusterView> view, Duration delay, ClusterUpdater cluster) {
         this.storedLevel = storedLevel;
-        this.liveLevel = liveLevel;
+        this.view = view;
         this.delay = delay;
-        this.store = store;
+        this.cluster = cluster;
     }
 
     void start() {
@@ -51,32 +61,53 @@ public final class FormatUpgrader implements AutoCloseable {
                     "The formats of feature level {} stay disabled until no older node has run for {} s",
                     FeatureLevel.LATEST.number(),
                     delay.toSeconds());
-            var unused =
-                    executor.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
+        var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Returns the level whose formats may be written now. Thread-safe and non-blocking. */
     public FeatureLevel writableLevel() {
         FeatureLevel stored = storedLevel;
-        FeatureLevel live = liveLevel.get();
+        FeatureLevel live = view.get().featureLevel();
         return live.supports(stored) ? stored : live;
     }
 
     void check() {
-        passedChecks = liveLevel.get().supports(FeatureLevel.LATEST) ? passedChecks + 1 : 0;
         try {
-            if (passedChecks > delay.dividedBy(CHECK_INTERVAL) && store.raise(FeatureLevel.LATEST)) {
-                storedLevel = FeatureLevel.LATEST;
-                LOG.info(
-                        "Enabled the formats of feature level {}; older nodes can no longer start",
-                        storedLevel.number());
-                executor.shutdown();
+            if (storedLevel.supports(FeatureLevel.LATEST)) {
+                drainOlderNodes();
+            } else {
+                raiseLevelIfDue();
             }
         } catch (RuntimeException e) {
-            LOG.warn("Failed to store the feature level, will retry: {}", e.getMessage());
+            LOG.warn("Failed to complete the upgrade of the cluster, will retry: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void raiseLevelIfDue() throws InterruptedException {
+        passedChecks = view.get().featureLevel().supports(FeatureLevel.LATEST) ? passedChecks + 1 : 0;
+        if (passedChecks > delay.dividedBy(CHECK_INTERVAL) && cluster.raise(FeatureLevel.LATEST)) {
+            storedLevel = FeatureLevel.LATEST;
+            LOG.info("Enabled the formats of feature level {}; older nodes can no longer start", storedLevel.number());
+        }
+    }
+
+    private void drainOlderNodes() throws InterruptedException {
+        List<NodeInfo> older = view.get().nodes().values().stream()
+                .filter(node -> node.weight() > 0 && !node.featureLevel().supports(storedLevel))
+                .toList();
+        checksWithOlderNodes = older.isEmpty() ? 0 : checksWithOlderNodes + 1;
+        if (checksWithOlderNodes >= CHECKS_BEFORE_DRAIN) {
+            for (NodeInfo node : older) {
+                LOG.warn(
+                        "Draining node {}: it has feature level {}, but the cluster requires {}; upgrade it",
+                        node.id(),
+                        node.featureLevel().number(),
+                        storedLevel.number());
+                cluster.drain(node.id());
+            }
         }
     }
 

@@ -57,6 +57,7 @@ import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
@@ -283,8 +284,7 @@ public final class ClusterNode {
             ClusterMembership.Member self, ZooKeeperRegistry registry, ClusterState state, BookKeeperLogStore logs) {
         FormatUpgrader formats = started.add(
                 "format upgrader",
-                membership.startFormatUpgrader(
-                        self, () -> registry.isConnected() ? state.view().featureLevel() : FeatureLevel.BASELINE),
+                membership.startFormatUpgrader(self, () -> registry.isConnected() ? state.view() : ClusterView.EMPTY),
                 FormatUpgrader::close);
         if (settings.get(Settings.COMPRESSION) == CompressionType.ZSTD) {
             logs.compression().setCondition(() -> formats.writableLevel().supports(FeatureLevel.COMPRESSION));

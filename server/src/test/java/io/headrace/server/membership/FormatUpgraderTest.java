@@ -3,21 +3,42 @@ package io.headrace.server.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.node.Role;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.FeatureLevel;
+import io.headrace.verticles.cluster.NodeInfo;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class FormatUpgraderTest {
     private FeatureLevel live = FeatureLevel.LATEST;
-    private FormatUpgrader.LevelStore store = level -> true;
+    private Predicate<FeatureLevel> store = level -> true;
+    private final List<String> drained = new ArrayList<>();
     private final FormatUpgrader upgrader = new FormatUpgrader(
-            FeatureLevel.HISTORY_EXPIRY, () -> live, Duration.ofSeconds(10), level -> store.raise(level));
+            FeatureLevel.HISTORY_EXPIRY, this::view, Duration.ofSeconds(10), new FormatUpgrader.ClusterUpdater() {
+                @Override
+                public boolean raise(FeatureLevel level) {
+                    return store.test(level);
+                }
+
+                @Override
+                public void drain(String node) {
+                    drained.add(node);
+                }
+            });
 
     @Test
     void restartsDelayWhenOlderNodeReturns() {
         assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
         live = FeatureLevel.BASELINE;
         assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.BASELINE);
+        assertThat(drained).isEmpty();
         live = FeatureLevel.LATEST;
         assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
         assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.LATEST);
@@ -36,10 +57,14 @@ class FormatUpgraderTest {
     }
 
     @Test
-    void lowersLevelWhileSuspendedOlderNodeIsBack() {
+    void drainsOlderNodeThatRejoinsAfterUpgrade() {
         assertThat(levelAfterChecks(11)).isEqualTo(FeatureLevel.LATEST);
         live = FeatureLevel.BASELINE;
         assertThat(upgrader.writableLevel()).isEqualTo(FeatureLevel.BASELINE);
+        levelAfterChecks(2);
+        assertThat(drained).isEmpty();
+        levelAfterChecks(10);
+        assertThat(drained).containsExactly("other");
     }
 
     private FeatureLevel levelAfterChecks(int checks) {
@@ -47,5 +72,16 @@ class FormatUpgraderTest {
             upgrader.check();
         }
         return upgrader.writableLevel();
+    }
+
+    private ClusterView view() {
+        return new ClusterView(
+                1, Map.of("self", node("self", FeatureLevel.LATEST), "other", node("other", live)), Map.of());
+    }
+
+    private NodeInfo node(String id, FeatureLevel level) {
+        Endpoint any = new Endpoint("host", 1);
+        NodeInfo node = new NodeInfo(id, any, any, any, any, Set.of(Role.STORE), drained.contains(id) ? 0 : 1);
+        return NodeInfo.fromJson(node.toJson().put("level", level.number()));
     }
 }
