@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,8 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Repeatedly kills a server under load. The journal is small, so its files are soon retained by long-term storage,
- * cleaned and reused. One segment keeps all its events, and shares files with segments that are truncated. The soak
- * tier runs 200 kills; the report is written to {@code target/kills.md}.
+ * cleaned and reused. One segment keeps all its events, and shares files with segments that are truncated. Some segments
+ * have compressible events, so that chunks contain references, compressed records or both. The soak tier runs 200 kills;
+ * the report is written to {@code target/kills.md}.
  */
 @Tag("long")
 @Tag("scaled")
@@ -99,8 +101,8 @@ final class KilledServerIT {
     void keepsAcknowledgedEventsAcrossRepeatedKills() throws Exception {
         for (int i = 0; i < WRITERS; i++) {
             // The pauses bound the disk usage on a fast machine.
-            writers.add(
-                    new ReconnectingWriter(() -> addresses.store(), i, ROLLOVER_BYTES, EVENT_BYTES, i == 0 ? 5 : 1));
+            writers.add(new ReconnectingWriter(
+                    () -> addresses.store(), i, ROLLOVER_BYTES, EVENT_BYTES, i == 0 ? 5 : 1, compressibleEvents(i)));
         }
         awaitProgress(writers);
         long[] millis = new long[KILLS];
@@ -138,6 +140,11 @@ final class KilledServerIT {
                 && files.dataFiles().isEmpty()
                 && StandaloneFiles.list(files.trash()).isEmpty());
         report(millis);
+    }
+
+    /** The untruncated segment alternates, starting with references. Two segments always keep retained files in use. */
+    private static LongPredicate compressibleEvents(int writer) {
+        return event -> writer == 1 || (writer == 0 && event / KEPT_EVENTS % 2 == 1);
     }
 
     /** Reads events that will be truncated before the final check, and returns the time taken in nanoseconds. */

@@ -25,11 +25,13 @@ import io.headrace.codecs.wire.WireCommand;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,7 @@ final class ReconnectingWriter implements AutoCloseable {
     private final long rolloverBytes;
     private final int eventBytes;
     private final long pauseNanos;
+    private final LongPredicate isCompressible;
 
     /** The stored size of an event, including its header. */
     private final int size;
@@ -71,6 +74,18 @@ final class ReconnectingWriter implements AutoCloseable {
      * @param pauseMillis the delay between events, which avoids starving other work
      */
     ReconnectingWriter(Supplier<String> store, int number, long rolloverBytes, int eventBytes, int pauseMillis) {
+        this(store, number, rolloverBytes, eventBytes, pauseMillis, event -> false);
+    }
+
+    /** @param isCompressible selects, by number, the events that are mostly zeros instead of entirely random */
+    ReconnectingWriter(
+            Supplier<String> store,
+            int number,
+            long rolloverBytes,
+            int eventBytes,
+            int pauseMillis,
+            LongPredicate isCompressible) {
+        this.isCompressible = isCompressible;
         this.store = store;
         this.segment = "scope/stream/" + number + ".#epoch.0";
         this.rolloverBytes = rolloverBytes;
@@ -228,6 +243,11 @@ final class ReconnectingWriter implements AutoCloseable {
     private byte[] event(long number) {
         byte[] event = new byte[eventBytes];
         new Random(writer.getLeastSignificantBits() << 40 | number).nextBytes(event);
+        if (isCompressible.test(number)) {
+            for (int i = 0; i < eventBytes; i += 1_024) {
+                Arrays.fill(event, i, Math.min(eventBytes, i + 768), (byte) 0);
+            }
+        }
         return event;
     }
 }

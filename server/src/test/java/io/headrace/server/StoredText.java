@@ -25,15 +25,19 @@ public final class StoredText {
 
     /** Returns whether the file or any compressed record in it contains the ASCII text. */
     public static boolean isIn(Path file, String text) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
+        return position(Files.readAllBytes(file), text) >= 0;
+    }
+
+    /** Returns the position of the text or of the Zstandard frame that contains it, or -1. */
+    public static int position(byte[] bytes, String text) {
         String stored = new String(bytes, StandardCharsets.ISO_8859_1);
         for (int frame = stored.indexOf(MAGIC); frame >= 0; frame = stored.indexOf(MAGIC, frame + 1)) {
             if (decompress(Unpooled.wrappedBuffer(bytes), frame - CompressedBody.HEADER_BYTES)
                     .contains(text)) {
-                return true;
+                return frame;
             }
         }
-        return stored.contains(text);
+        return stored.indexOf(text);
     }
 
     private static String decompress(ByteBuf file, int body) {

@@ -9,11 +9,11 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.server.StoredText;
 import io.headrace.server.cluster.EventClient.ReadResult;
 import io.headrace.server.cluster.FaultType.Steps;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -91,7 +91,7 @@ final class ColdStreamFixture {
     }
 
     private static int position(StreamName stream, byte[] chunk) {
-        return new String(chunk, StandardCharsets.ISO_8859_1).indexOf(event(stream, DAMAGED));
+        return StoredText.position(chunk, event(stream, DAMAGED));
     }
 
     Steps damageNext(FileDamage damage) {

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class EventWorkload extends Workload {
     private static final int KEYS = 20;
     private static final int MAX_IN_FLIGHT = 500;
+    private static final String PADDING = ":" + "compressible ".repeat(80);
 
     private final HeadraceClient client;
     private final StreamName stream;
@@ -57,9 +58,14 @@ final class EventWorkload extends Workload {
 
     private Completable writeNext(EventWriter<String> writer) {
         int number = written.getAndIncrement();
-        return writer.write("key" + number % KEYS, number % KEYS + ":" + number / KEYS)
+        return writer.write("key" + number % KEYS, number % KEYS + ":" + number / KEYS + padding(number))
                 .ignoreElement()
                 .doOnComplete(this::recordSuccess);
+    }
+
+    /** Makes some frames and chunk records large enough to be compressed. The interval is prime, so that all keys take turns. */
+    private static String padding(int number) {
+        return number % 19 == 0 ? PADDING : "";
     }
 
     /** Writes additional events after the workload has stopped. They initially exist only in the log. */

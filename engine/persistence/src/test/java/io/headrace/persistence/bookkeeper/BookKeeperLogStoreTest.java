@@ -9,13 +9,16 @@ import io.headrace.engine.log.Done;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
+import io.headrace.engine.partition.Frame;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.testkit.log.LogStoreContract;
 import io.headrace.tiering.compression.CompressionPolicy;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.bookkeeper.client.AsyncCallback;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
@@ -186,6 +189,26 @@ class BookKeeperLogStoreTest extends LogStoreContract {
         assertThatThrownBy(() -> readBatch(log, 1, 1 << 20))
                 .hasMessageContainingAll("frame 2 of log " + partition, reason);
         assertThatFramesAre(log, 3, 3);
+    }
+
+    /** The small frames make the reader request all 200 MiB of zeros at once, because they take only a few KiB. */
+    @Test
+    void recoversLogOfZerosWithinReadLimit() {
+        PartitionLog log = open();
+        byte[] zeros = new byte[Frame.MAX_BYTES];
+        for (long frame = 1; frame <= 454; frame++) {
+            CompletableFuture<Done> appended = appendAsync(log, frame, frame <= 254 ? new byte[10] : zeros);
+            if (frame % 16 == 454 % 16) {
+                await(appended);
+            }
+        }
+        PartitionLog next = open();
+        assertThat(next.nextFrame()).isEqualTo(455);
+        for (long frame = 1; frame < next.nextFrame(); ) {
+            List<byte[]> batch = readBatch(next, frame, 4 * Frame.MAX_BYTES);
+            assertThat(batch.stream().mapToInt(bytes -> bytes.length).sum()).isLessThanOrEqualTo(4 * Frame.MAX_BYTES);
+            frame += batch.size();
+        }
     }
 
     private LogDescriptor storedDescriptor() {
