@@ -235,7 +235,11 @@ export function Cluster({ me }) {
                 ],
                 ['long-term storage', storage.problem || storage.state],
                 ['backlog', bytes(storage.waitingBytes)],
-                storage.compressionRatio && ['compression', `${storage.compressionRatio.toFixed(1)}:1`, 'since startup'],
+                storage.compressionRatio && [
+                  'compression',
+                  `${storage.compressionRatio.toFixed(1)}:1`,
+                  'since startup'
+                ],
                 ['connections', count(store.connections)],
                 ['version', version],
                 cluster && ['ZooKeeper', cluster.zooKeeper]

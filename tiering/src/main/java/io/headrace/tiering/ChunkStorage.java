@@ -121,7 +121,12 @@ public interface ChunkStorage extends AutoCloseable {
      * @param merged receives the target length, which is the sum of the slice lengths. Fails with ALREADY_EXISTS if the
      *     target exists, unless it is known to be the complete result of an earlier attempt
      */
-    void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged);
+    void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged);
 
     /** Closes the storage. In-flight operations fail with UNAVAILABLE. Blocks briefly. */
     @Override

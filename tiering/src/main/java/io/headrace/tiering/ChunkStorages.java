@@ -96,9 +96,13 @@ public final class ChunkStorages {
 
     /** Opens a directory whose chunks may refer to journal files; see {@link RetainedFileManager#open}. Blocks. */
     public static Opened openShared(
-            Path directory, StorageOptions options, DiskPacer pacer, SharedJournal journal, RetainedFileOptions retention) {
-FileChunkStorage storage = FileChunkStorage.open(directory, options, pacer);
-return new Opened(storage, storage.shareFilesWith(journal, retention));
+            Path directory,
+            StorageOptions options,
+            DiskPacer pacer,
+            SharedJournal journal,
+            RetainedFileOptions retention) {
+        FileChunkStorage storage = FileChunkStorage.open(directory, options, pacer);
+        return new Opened(storage, storage.shareFilesWith(journal, retention));
     }
 
     /**

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
-import java.util.List;
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 
 /**
  * Appends to a newly created chunk. Methods must be called on the executor passed at creation, which also runs the

@@ -15,9 +15,15 @@ import io.headrace.tiering.compression.CompressionPolicy;
  * @param compression applies to writes that have a {@link ChunkLabel}
  */
 public record StorageOptions(
-        long deadlineMillis, long minBytesPerSecond, long maxBytesInFlight, int maxWaiting, int workers, CompressionPolicy compression) {
+        long deadlineMillis,
+        long minBytesPerSecond,
+        long maxBytesInFlight,
+        int maxWaiting,
+        int workers,
+        CompressionPolicy compression) {
 
-    public static final StorageOptions DEFAULTS = new StorageOptions(30_000, 1 << 20, 256L << 20, 10_000, 16, CompressionPolicy.fixed(true));
+    public static final StorageOptions DEFAULTS =
+            new StorageOptions(30_000, 1 << 20, 256L << 20, 10_000, 16, CompressionPolicy.fixed(true));
 
     public StorageOptions {
         if (deadlineMillis < 1 || minBytesPerSecond < 1 || maxBytesInFlight < 1 || maxWaiting < 1 || workers < 1) {
@@ -41,7 +47,8 @@ public record StorageOptions(
     }
 
     public StorageOptions withMaxWaiting(int operations) {
-        return new StorageOptions(deadlineMillis, minBytesPerSecond, maxBytesInFlight, operations, workers, compression);
+        return new StorageOptions(
+                deadlineMillis, minBytesPerSecond, maxBytesInFlight, operations, workers, compression);
     }
 
     public StorageOptions withWorkers(int count) {

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
-import java.util.List;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -55,7 +55,8 @@ public final class SyncChunkClient {
     /** Reads a range of at least one byte. */
     public byte[] read(String chunk, long offset, int length) {
         byte[] bytes = new byte[length];
-        ByteBuf filled = await(callback -> storage.read(chunk, offset, Unpooled.wrappedBuffer(bytes).clear(), Runnable::run, callback));
+        ByteBuf filled = await(callback ->
+                storage.read(chunk, offset, Unpooled.wrappedBuffer(bytes).clear(), Runnable::run, callback));
         filled.release();
         return bytes;
     }
@@ -88,12 +89,12 @@ public final class SyncChunkClient {
      */
     public NavigableSet<String> list(String prefix) {
         NavigableSet<String> names = new TreeSet<>();
-list(prefix, names::add);
-return names;
-}
+        list(prefix, names::add);
+        return names;
+    }
 
-/** Like {@link #list(String)}, but keeps only one page in memory. */
-public void list(String prefix, Consumer<String> names) {
+    /** Like {@link #list(String)}, but keeps only one page in memory. */
+    public void list(String prefix, Consumer<String> names) {
         String next = null;
         do {
             String from = next;

@@ -65,7 +65,13 @@ abstract class ChunkChecksumContract extends ChunkNamingContract {
         chunks.put(name("b.rec"), second, label(0, second.length));
         byte[] all = SeededBytes.concat(first, second, second);
 
-        newClient().merge(name("c.rec"), List.of(new ChunkSlice(name("a.rec"), size + second.length), new ChunkSlice(name("b.rec"), second.length)), label(0, all.length));
+        newClient()
+                .merge(
+                        name("c.rec"),
+                        List.of(
+                                new ChunkSlice(name("a.rec"), size + second.length),
+                                new ChunkSlice(name("b.rec"), second.length)),
+                        label(0, all.length));
 
         assertThat(chunks.length(name("a.rec"))).isLessThan(size / 3);
         assertThat(chunks.length(name("c.rec"))).isLessThan(size / 3);

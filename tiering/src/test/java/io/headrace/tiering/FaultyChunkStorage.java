@@ -63,7 +63,8 @@ public final class FaultyChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         call(
                 true,
                 executor,
@@ -100,8 +101,8 @@ public final class FaultyChunkStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-call(executor, labels, callback -> delegate.readLabels(chunk, executor, callback));
-}
+        call(executor, labels, callback -> delegate.readLabels(chunk, executor, callback));
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -125,7 +126,12 @@ call(executor, labels, callback -> delegate.readLabels(chunk, executor, callback
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         call(executor, merged, callback -> delegate.merge(target, sources, labels, executor, callback));
     }
 

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering;
 
-import io.netty.buffer.Unpooled;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -175,7 +175,8 @@ public final class TestChunkClient {
         }
 
         public long write(byte[] bytes, ChunkLabel label) {
-            return await(TestChunkClient.this.<Long>call(callback -> writer.write(label.offset(), buffer(bytes), new LogRanges(""), List.of(label), callback)));
+            return await(TestChunkClient.this.<Long>call(callback ->
+                    writer.write(label.offset(), buffer(bytes), new LogRanges(""), List.of(label), callback)));
         }
 
         public CompletableFuture<Long> writeAsync(long offset, byte[] bytes) {

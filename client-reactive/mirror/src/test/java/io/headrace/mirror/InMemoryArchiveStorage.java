@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -28,7 +28,8 @@ final class InMemoryArchiveStorage implements ChunkStorage {
     boolean dropNextResponse;
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         if (chunks.putIfAbsent(chunk, ByteBufUtil.getBytes(bytes)) != null) {
             put.failed(new StorageException(Kind.ALREADY_EXISTS, chunk));
         } else if (dropNextResponse) {
@@ -51,8 +52,8 @@ final class InMemoryArchiveStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-throw new UnsupportedOperationException("only a rebuild reads labels");
-}
+        throw new UnsupportedOperationException("only a rebuild reads labels");
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -97,7 +98,12 @@ throw new UnsupportedOperationException("only a rebuild reads labels");
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         throw new UnsupportedOperationException();
     }
 

@@ -119,9 +119,9 @@ final class Checkpointer {
 
     void tick() {
         policy.tick();
-if (machine.pollLayoutChange()) {
-policy.onLayoutChanged();
-}
+        if (machine.pollLayoutChange()) {
+            policy.onLayoutChanged();
+        }
         if (rows != null) {
             rows.tick();
         }

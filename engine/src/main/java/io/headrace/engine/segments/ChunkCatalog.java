@@ -1,18 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.segments.Chunk.Source;
 import io.headrace.engine.segments.tier.ChunkGarbageCollector;
-import io.headrace.tiering.ChunkName;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,7 +210,7 @@ public final class ChunkCatalog {
         state.add(TierRecord.Storage.class, (record, frame) -> setStorage(record.tag(), record.identity()));
         state.add(TierRecord.ChecksumsEnabled.class, (record, frame) -> enableChecksums(record.firstChunk()));
         state.add(TierRecord.LabelsEnabled.class, (record, frame) -> enableLabels(frame));
-state.add(TierRecord.Flushed.class, this::applyFlushed);
+        state.add(TierRecord.Flushed.class, this::applyFlushed);
         state.add(TierRecord.ChunkSealed.class, (record, frame) -> {
             // A chunk that has become unused is already stored as complete.
             Chunk chunk = growing.remove(record.chunk());
@@ -304,15 +303,15 @@ state.add(TierRecord.Flushed.class, this::applyFlushed);
     }
 
     /** Returns whether chunks have moved to another segment since the last call. Their labels do not show that. */
-boolean pollLayoutChange() {
-    boolean result = hasLayoutChanged;
-    hasLayoutChanged = false;
-    return result;
-}
+    boolean pollLayoutChange() {
+        boolean result = hasLayoutChanged;
+        hasLayoutChanged = false;
+        return result;
+    }
 
-/** Reassigns the chunks of a merged segment to the target segment. */
+    /** Reassigns the chunks of a merged segment to the target segment. */
     void onSegmentMerged(Segment source, Segment target) {
-hasLayoutChanged = true;
+        hasLayoutChanged = true;
         for (Chunk chunk : growing.values()) {
             if (chunk.segment == source.id) {
                 chunk.segment = target.id;

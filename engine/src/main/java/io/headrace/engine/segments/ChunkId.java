@@ -9,10 +9,14 @@ public record ChunkId(long number, long epoch) {
     /** Parses a file name. Returns empty if it does not follow the scheme; such files belong to someone else. */
     public static Optional<ChunkId> parse(String fileName) {
         int hyphen = fileName.indexOf('-');
-        int end = fileName.length() - (fileName.endsWith(ChunkName.CHECKSUM_SUFFIX) ? ChunkName.CHECKSUM_SUFFIX.length() : 0);
+        int end = fileName.length()
+                - (fileName.endsWith(ChunkName.CHECKSUM_SUFFIX) ? ChunkName.CHECKSUM_SUFFIX.length() : 0);
         try {
-            return hyphen < 0 ? Optional.empty() : Optional.of(new ChunkId(
-                    Long.parseLong(fileName.substring(0, hyphen)), Long.parseLong(fileName.substring(hyphen + 1, end))));
+            return hyphen < 0
+                    ? Optional.empty()
+                    : Optional.of(new ChunkId(
+                            Long.parseLong(fileName.substring(0, hyphen)),
+                            Long.parseLong(fileName.substring(hyphen + 1, end))));
         } catch (NumberFormatException e) {
             return Optional.empty();
         }

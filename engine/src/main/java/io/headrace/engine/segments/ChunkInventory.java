@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.NavigableMap;
-import java.util.stream.IntStream;
-import java.util.TreeMap;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Lists the data that an offline partition has in long-term storage. A method that throws
@@ -94,8 +94,14 @@ public final class ChunkInventory {
         if (segment == null || extents == null) {
             return runs;
         }
-        state.chunks().rows().requireLoaded(IntStream.range(0, extents.count()).filter(extents::isInChunk).mapToObj(extents::chunk).toList());
-        long from = Math.max(segment.startOffset, segment.times.nextEventBoundary(segment.length - maxBytes, segment.length));
+        state.chunks()
+                .rows()
+                .requireLoaded(IntStream.range(0, extents.count())
+                        .filter(extents::isInChunk)
+                        .mapToObj(extents::chunk)
+                        .toList());
+        long from = Math.max(
+                segment.startOffset, segment.times.nextEventBoundary(segment.length - maxBytes, segment.length));
         while (from < segment.length) {
             List<DamagedRange> damage = state.damage().overlapping(segment.id, from, segment.length);
             long to = damage.isEmpty() ? segment.length : damage.get(0).from();
@@ -114,9 +120,13 @@ public final class ChunkInventory {
             long offset = from + out.position();
             int skipped = (int) (offset - extents.offset(piece));
             int length = (int) (Math.min(to, extents.end(piece, to)) - offset);
-            out.put(extents.isInChunk(piece)
-                    ? source.readChunk(chunkName(extents.chunk(piece)), (long) extents.chunkOffset(piece) + skipped, length)
-                    : source.readFrame(extents.frame(piece), extents.position(piece) + skipped, length));
+            out.put(
+                    extents.isInChunk(piece)
+                            ? source.readChunk(
+                                    chunkName(extents.chunk(piece)),
+                                    (long) extents.chunkOffset(piece) + skipped,
+                                    length)
+                            : source.readFrame(extents.frame(piece), extents.position(piece) + skipped, length));
         }
         return bytes;
     }

@@ -1,17 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.log.Epochs;
+import io.headrace.tiering.ChunkLabel;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import io.headrace.tiering.ChunkLabel;
-import io.headrace.codecs.name.SegmentName;
-import java.util.Map;
-import java.util.HashSet;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 
@@ -53,7 +53,8 @@ public final class ChunkRecovery {
         fileNames.stream()
                 .flatMap(name -> ChunkId.parse(name).filter(id -> id.fileName().equals(name)).stream())
                 .filter(id -> Epochs.isSameEra(id.epoch(), checkpointEpoch))
-                .forEach(id -> byNumber.merge(id.number(), id, BinaryOperator.maxBy(Comparator.comparingLong(ChunkId::epoch))));
+                .forEach(id -> byNumber.merge(
+                        id.number(), id, BinaryOperator.maxBy(Comparator.comparingLong(ChunkId::epoch))));
         chunks.prepareRebuild(byNumber.isEmpty() ? 0 : byNumber.lastKey());
         // After a failed write, the newer chunk has the copy that was synced.
         return byNumber.descendingMap().values();
@@ -68,7 +69,8 @@ public final class ChunkRecovery {
     /** Adds a chunk's intact labels. Where chunks overlap, the one that was added first is used. */
     public void add(ChunkId id, List<ChunkLabel> labels) {
         List<Range> found = labels.stream()
-                .map(label -> new Range(id, Math.toIntExact(label.offset()), label.length(), SegmentLabel.decode(label.content())))
+                .map(label -> new Range(
+                        id, Math.toIntExact(label.offset()), label.length(), SegmentLabel.decode(label.content())))
                 .toList();
         String name = found.isEmpty() ? "" : found.get(0).label.name();
         // Nothing shows whether a transaction was committed, or at which offset.
@@ -79,7 +81,8 @@ public final class ChunkRecovery {
 
     /** Must be called for every segment of the checkpoint before the first {@link #take}. */
     void inspect(Segment segment) {
-        if (segment.logBytes < segment.length && SegmentName.parent(segment.name).isPresent()) {
+        if (segment.logBytes < segment.length
+                && SegmentName.parent(segment.name).isPresent()) {
             mergeTargets.add(SegmentName.slotName(segment.name));
         }
     }
@@ -93,13 +96,17 @@ public final class ChunkRecovery {
     public long unclaimedBytes(String name) {
         return ranges.getOrDefault(name, List.of()).stream()
                 .filter(range -> range.label.segmentId() >= firstNewId)
-                .mapToLong(Range::to).max().orElse(0);
+                .mapToLong(Range::to)
+                .max()
+                .orElse(0);
     }
 
     /** Removes and returns a segment's ranges. A segment that the rebuild has created gets those of its latest namesake. */
     List<Range> take(Segment segment) {
         List<Range> named = Objects.requireNonNullElse(ranges.remove(segment.name), List.of());
-        long id = segment.id < firstNewId ? segment.id : named.stream().mapToLong(range -> range.label.segmentId()).reduce(firstNewId, Math::max);
+        long id = segment.id < firstNewId
+                ? segment.id
+                : named.stream().mapToLong(range -> range.label.segmentId()).reduce(firstNewId, Math::max);
         // A join can include a transaction that the checkpoint would merge a second time.
         boolean mayRepeatMerge = mergeTargets.contains(SegmentName.slotName(segment.name));
         return named.stream()

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import org.jspecify.annotations.Nullable;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.Frame;
 import io.headrace.engine.partition.LogRecord;
 import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records that carry appended data. They make up most of a {@code segments} partition's log.

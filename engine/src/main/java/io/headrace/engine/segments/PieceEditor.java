@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.TreeSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Rearranges the pieces of a segment during a rebuild, once none of them is in the log. */
 final class PieceEditor {
@@ -39,7 +39,8 @@ final class PieceEditor {
     void commit(long length) {
         ExtentList extents = new ExtentList();
         Piece previous = null;
-        for (Map.Entry<Long, Piece> entry : pieces.subMap(pieces.floorKey(segment.startOffset), length).entrySet()) {
+        for (Map.Entry<Long, Piece> entry :
+                pieces.subMap(pieces.floorKey(segment.startOffset), length).entrySet()) {
             Piece piece = entry.getValue();
             if (!piece.equals(previous)) {
                 extents.addInChunk(entry.getKey(), piece.chunk, Math.toIntExact(piece.base + entry.getKey()));

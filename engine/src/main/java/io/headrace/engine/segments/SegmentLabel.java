@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.TreeMap;
-import io.netty.buffer.ByteBuf;
-import java.util.SortedMap;
-import io.headrace.tiering.ChunkLabel;
-import io.netty.buffer.Unpooled;
-import java.util.UUID;
-import java.nio.charset.StandardCharsets;
-import io.netty.buffer.ByteBufUtil;
-import io.headrace.engine.state.Varint;
 import io.headrace.engine.log.LogException;
+import io.headrace.engine.state.Varint;
+import io.headrace.tiering.ChunkLabel;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
 
 /**
  * Identifies the bytes of a chunk without the partition's log. A label states only committed facts, so it is true even
@@ -33,8 +33,16 @@ import io.headrace.engine.log.LogException;
  * @param lastSecond the latest possible append time
  * @param producers the last event numbers of the writers whose IDs outlive their processes
  */
-record SegmentLabel(boolean isCopy, long segmentId, String name, long offset, long firstBoundary, long lastBoundary,
-        long firstSecond, long lastSecond, SortedMap<UUID, Long> producers) {
+record SegmentLabel(
+        boolean isCopy,
+        long segmentId,
+        String name,
+        long offset,
+        long firstBoundary,
+        long lastBoundary,
+        long firstSecond,
+        long lastSecond,
+        SortedMap<UUID, Long> producers) {
     static final long NO_BOUNDARY = -1;
 
     private static final int VERSION = 1;
@@ -95,7 +103,8 @@ record SegmentLabel(boolean isCopy, long segmentId, String name, long offset, lo
         for (long remaining = Varint.read(in); remaining > 0; remaining--) {
             producers.put(new UUID(in.readLong(), in.readLong()), Varint.readSigned(in));
         }
-        return new SegmentLabel(isCopy, segmentId, name, offset, firstBoundary, lastBoundary, firstSecond, lastSecond, producers);
+        return new SegmentLabel(
+                isCopy, segmentId, name, offset, firstBoundary, lastBoundary, firstSecond, lastSecond, producers);
     }
 
     private static long readBoundary(ByteBuf in, long offset) {

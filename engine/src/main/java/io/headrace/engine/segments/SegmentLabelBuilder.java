@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.TreeMap;
+import io.headrace.codecs.wire.AttributeLifetime;
+import io.headrace.tiering.ChunkLabel;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
-import io.headrace.tiering.ChunkLabel;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.UUID;
-import java.util.NavigableMap;
 import java.util.List;
-import io.headrace.codecs.wire.AttributeLifetime;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
 
 /** Builds the {@link SegmentLabel} for consecutive committed bytes of a segment. */
 public final class SegmentLabelBuilder {
@@ -65,7 +65,8 @@ public final class SegmentLabelBuilder {
         long position = 0;
         for (int i = 0; extents != null && i < extents.count() && extents.end(i, segment.length) <= limit; i++) {
             if (extents.isInChunk(i) && extents.chunk(i) == chunk) {
-                runAt(runs, position, segment, Math.max(extents.offset(i), segment.startOffset)).extendTo(extents.end(i, segment.length), limit);
+                runAt(runs, position, segment, Math.max(extents.offset(i), segment.startOffset))
+                        .extendTo(extents.end(i, segment.length), limit);
                 position += extents.liveBytes(i, segment.startOffset, segment.length);
             }
         }
@@ -80,9 +81,12 @@ public final class SegmentLabelBuilder {
     }
 
     /** Returns the run that ends at both offsets, or else adds a new one. */
-    private static SegmentLabelBuilder runAt(NavigableMap<Long, SegmentLabelBuilder> runs, long chunkOffset, Segment segment, long offset) {
+    private static SegmentLabelBuilder runAt(
+            NavigableMap<Long, SegmentLabelBuilder> runs, long chunkOffset, Segment segment, long offset) {
         Map.Entry<Long, SegmentLabelBuilder> previous = runs.lowerEntry(chunkOffset);
-        if (previous != null && previous.getValue().to == offset && chunkOffset - previous.getKey() == offset - previous.getValue().from) {
+        if (previous != null
+                && previous.getValue().to == offset
+                && chunkOffset - previous.getKey() == offset - previous.getValue().from) {
             return previous.getValue();
         }
         return runs.computeIfAbsent(chunkOffset, key -> new SegmentLabelBuilder(segment, offset));
@@ -144,7 +148,16 @@ public final class SegmentLabelBuilder {
     }
 
     private ChunkLabel build(long chunkOffset, boolean isFirst, boolean isCopy) {
-        SegmentLabel label = new SegmentLabel(isCopy, segment.id, isFirst ? segment.name : "", from, firstBoundary, lastBoundary, firstSecond, lastSecond, producers);
+        SegmentLabel label = new SegmentLabel(
+                isCopy,
+                segment.id,
+                isFirst ? segment.name : "",
+                from,
+                firstBoundary,
+                lastBoundary,
+                firstSecond,
+                lastSecond,
+                producers);
         return new ChunkLabel(chunkOffset, Math.toIntExact(to - from), label.encode());
     }
 }

@@ -1,18 +1,18 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.concurrent.TimeUnit;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.UUID;
-import java.util.function.LongSupplier;
-import java.util.Map;
-import java.util.TreeMap;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -50,7 +50,6 @@ public final class SegmentsRepair {
     private final long epoch;
     private final long nowMillis;
     private final BiConsumer<String, String> findings;
-    
 
     /**
      * Starts repairing a restored state machine.
@@ -61,7 +60,7 @@ public final class SegmentsRepair {
     public SegmentsRepair(SegmentsMachine machine, long epoch, long nowMillis, BiConsumer<String, String> findings) {
         this.state = machine.state();
         this.recovery = new ChunkRecovery(state);
-this.epoch = epoch;
+        this.epoch = epoch;
         this.nowMillis = nowMillis;
         this.findings = findings;
     }
@@ -81,10 +80,10 @@ this.epoch = epoch;
     /** Returns the next segment ID after {@code id}, or 0 at the end. Pass 0 to start. */
     public long nextSegment(long id) {
         if (id == 0) {
-// Segments are enumerated by their rows.
-state.dirtySegments().writeAll();
-}
-state.trimAll();
+            // Segments are enumerated by their rows.
+            state.dirtySegments().writeAll();
+        }
+        state.trimAll();
         return state.rows().nextId(id);
     }
 
@@ -108,9 +107,9 @@ state.trimAll();
         }
         segment.sealed = true;
         List<DamagedRange> losses = losses(segment, 0, segment.length);
-state.damage().remove(id, 0, Long.MAX_VALUE);
+        state.damage().remove(id, 0, Long.MAX_VALUE);
         state.rename(segment, segment.name + ORPHAN_SUFFIX + epoch);
-losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)));
+        losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)));
     }
 
     /**
@@ -196,7 +195,10 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
 
     /** Extends a segment to the last complete event in the ranges, and applies their times and event numbers. */
     private void extendOver(Segment segment, List<ChunkRecovery.Range> ranges) {
-        long length = ranges.stream().mapToLong(range -> range.label().lastBoundary()).max().orElseThrow();
+        long length = ranges.stream()
+                .mapToLong(range -> range.label().lastBoundary())
+                .max()
+                .orElseThrow();
         List<SegmentLabel> later = ranges.stream()
                 .filter(range -> Math.max(range.from(), segment.length) < Math.min(range.to(), length))
                 .map(ChunkRecovery.Range::label)
@@ -205,7 +207,10 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
         Map<UUID, Long> producers = new TreeMap<>();
         for (SegmentLabel label : later) {
             segment.times.addRecovered(segment.length, label.firstSecond(), label.firstSecond());
-            segment.times.addRecovered(label.firstBoundary() < length ? label.firstBoundary() : 0, label.firstSecond(), label.lastSecond());
+            segment.times.addRecovered(
+                    label.firstBoundary() < length ? label.firstBoundary() : 0,
+                    label.firstSecond(),
+                    label.lastSecond());
             segment.lastModifiedMillis = TimeUnit.SECONDS.toMillis(label.lastSecond());
             label.producers().forEach((writer, number) -> producers.merge(writer, number, Math::max));
         }
@@ -214,7 +219,8 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
     }
 
     private void setAttribute(Segment segment, UUID id, long value) {
-        state.repair(new SegmentRecord.SetAttribute(segment.id, nowMillis, id.getMostSignificantBits(), id.getLeastSignificantBits(), value));
+        state.repair(new SegmentRecord.SetAttribute(
+                segment.id, nowMillis, id.getMostSignificantBits(), id.getLeastSignificantBits(), value));
     }
 
     /** Keeps a reader's position valid: the offsets below it are lost instead of being given to new events. */
@@ -236,7 +242,8 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
     private void appendLoss(Segment segment, long length) {
         long from = segment.length;
         while (segment.length < length) {
-            Chunk absent = new Chunk(state.chunks().next(), epoch, (int) Math.min(length - segment.length, ExtentList.MAX_CHUNK_BYTES));
+            Chunk absent = new Chunk(
+                    state.chunks().next(), epoch, (int) Math.min(length - segment.length, ExtentList.MAX_CHUNK_BYTES));
             state.chunks().count(absent.number);
             state.chunks().rows().put(absent);
             state.extend(segment, absent);
@@ -264,19 +271,34 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
         long size = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
         int suffix = segment.name.indexOf(ORPHAN_SUFFIX);
         if (suffix >= 0) {
-            return new Outcome(segment.name.substring(0, suffix), 0, 0, segment.name.endsWith(ORPHAN_SUFFIX + epoch) ? size : 0, 0);
+            return new Outcome(
+                    segment.name.substring(0, suffix),
+                    0,
+                    0,
+                    segment.name.endsWith(ORPHAN_SUFFIX + epoch) ? size : 0,
+                    0);
         }
         long lost = 0;
         for (DamagedRange loss : losses(segment, 0, segment.length)) {
             lost += loss.to() - loss.from();
-            findings.accept(segment.name, "offsets " + loss.from() + " to " + loss.to() + " are lost: " + causeOf(loss));
+            findings.accept(
+                    segment.name, "offsets " + loss.from() + " to " + loss.to() + " are lost: " + causeOf(loss));
         }
-        long changed = segment.table != null ? segment.lastModifiedMillis : size == 0 ? 0 : segment.times.lastMillisOf(segment.length - 1);
-        return new Outcome(segment.name, size - lost, Math.min(size - lost, recoveredBytes.getOrDefault(id, 0L)), lost, size == lost ? 0 : changed);
+        long changed = segment.table != null
+                ? segment.lastModifiedMillis
+                : size == 0 ? 0 : segment.times.lastMillisOf(segment.length - 1);
+        return new Outcome(
+                segment.name,
+                size - lost,
+                Math.min(size - lost, recoveredBytes.getOrDefault(id, 0L)),
+                lost,
+                size == lost ? 0 : changed);
     }
 
     private List<DamagedRange> losses(Segment segment, long from, long to) {
-        return state.damage().overlapping(segment.id, from, to).stream().filter(range -> range.cause().startsWith(LOSS_PREFIX)).toList();
+        return state.damage().overlapping(segment.id, from, to).stream()
+                .filter(range -> range.cause().startsWith(LOSS_PREFIX))
+                .toList();
     }
 
     private static String causeOf(DamagedRange loss) {
@@ -294,15 +316,16 @@ losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)))
         if (segment == null) {
             segment = create(expected.creation());
             recover(segment);
-if (segment.length == 0) {
-findings.accept(segment.name, "recreated empty: the segment is in neither the checkpoint nor the chunks");
-}
-}
-extendWithLoss(segment, expected.minLength());
+            if (segment.length == 0) {
+                findings.accept(
+                        segment.name, "recreated empty: the segment is in neither the checkpoint nor the chunks");
+            }
+        }
+        extendWithLoss(segment, expected.minLength());
         if (segment.startOffset < expected.startOffset()) {
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, expected.startOffset()));
         }
-        
+
         if (isMarkSegment(segment) && state.damage().affects(segment.id)) {
             // Watermark readers cannot skip a gap, but they do continue after a truncation.
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, segment.length));

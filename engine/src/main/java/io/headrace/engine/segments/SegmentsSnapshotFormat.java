@@ -115,8 +115,8 @@ final class SegmentsSnapshotFormat {
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
         if (version == VERSION) {
-state.chunks().enableLabels(0);
-} else if (version != BASELINE_VERSION) {
+            state.chunks().enableLabels(0);
+        } else if (version != BASELINE_VERSION) {
             throw version < VERSION
                     ? LogException.olderFormat("the partition")
                     : LogException.newerFormat("snapshot has unsupported version " + version + ", expected " + VERSION);

@@ -478,7 +478,7 @@ public final class SegmentsState {
     /** Appends an entire chunk to a segment. */
     void extend(Segment segment, Chunk chunk) {
         segment.getOrCreateExtents().addInChunk(segment.length, chunk.number, 0);
-        
+
         segment.length += chunk.length;
         bytes += chunk.length;
         cache.markDirty(segment);

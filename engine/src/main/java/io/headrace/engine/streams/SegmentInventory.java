@@ -1,12 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.codecs.name.Names;
-import java.util.TreeMap;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.ExpectedSegment.Sealing;
+import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
@@ -20,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * is in use.
  */
 public final class SegmentInventory {
-
 
     private final StreamsState state;
 
@@ -63,8 +62,6 @@ public final class SegmentInventory {
         }
     }
 
-
-
     /** Returns the name of each reader group's state segment, by {@code scope/group}. */
     public Map<String, String> readerGroups() {
         Map<String, String> segments = new TreeMap<>();
@@ -72,7 +69,11 @@ public final class SegmentInventory {
             for (Row.GroupRow group : scope.groups.values()) {
                 StreamData stream = scope.streams.get(Names.readerGroupStream(group.group()));
                 if (stream != null) {
-                    segments.put(group.scope() + "/" + group.group(), SegmentNames.segment(stream.name(), stream.current().segments().get(0).id()));
+                    segments.put(
+                            group.scope() + "/" + group.group(),
+                            SegmentNames.segment(
+                                    stream.name(),
+                                    stream.current().segments().get(0).id()));
                 }
             }
         }

@@ -218,7 +218,7 @@ final class StreamsState {
     }
 
     void put(Row row) {
-hasLayoutChanged |= row instanceof GroupRow;
+        hasLayoutChanged |= row instanceof GroupRow;
         if (!(row instanceof WorkRow)) {
             size.add(row);
         }
@@ -254,8 +254,9 @@ hasLayoutChanged |= row instanceof GroupRow;
             requireScope(row.name().scope()).streams.put(row.name().stream(), created);
             size.add(new ConfigurationRow(row.name(), created.configuration));
         } else {
-            hasLayoutChanged |= existing.row.state() != row.state() || existing.row.currentEpoch() != row.currentEpoch();
-size.subtract(existing.row);
+            hasLayoutChanged |=
+                    existing.row.state() != row.state() || existing.row.currentEpoch() != row.currentEpoch();
+            size.subtract(existing.row);
             existing.row = row;
         }
     }

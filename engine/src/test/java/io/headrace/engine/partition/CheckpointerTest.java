@@ -26,8 +26,8 @@ class CheckpointerTest {
     private final List<Throwable> fatalErrors = new ArrayList<>();
     private final List<Boolean> drained = new ArrayList<>();
     private boolean outOfMemory;
-private long millis;
-private boolean hasLayoutChanged;
+    private long millis;
+    private boolean hasLayoutChanged;
 
     private final Checkpointer checkpointer = new Checkpointer(
             "p0",
@@ -79,19 +79,19 @@ private boolean hasLayoutChanged;
     }
 
     @Test
-void checkpointsSoonAfterLayoutChange() {
-    for (boolean changes : List.of(false, true)) {
-        hasLayoutChanged = changes;
-        write(1, 200);
-        checkpointer.tick();
-        millis += 5_000;
-        checkpointer.tick();
+    void checkpointsSoonAfterLayoutChange() {
+        for (boolean changes : List.of(false, true)) {
+            hasLayoutChanged = changes;
+            write(1, 200);
+            checkpointer.tick();
+            millis += 5_000;
+            checkpointer.tick();
 
-        assertThat(storage.saves).isEqualTo(changes ? 1 : 0);
+            assertThat(storage.saves).isEqualTo(changes ? 1 : 0);
+        }
     }
-}
 
-@Test
+    @Test
     void checkpointsWritesReceivedDuringDrain() {
         storage.duringSave = () -> write(10, 1 << 20);
         checkpointer.drain(true, drained::add);
@@ -181,11 +181,11 @@ void checkpointsSoonAfterLayoutChange() {
         }
 
         @Override
-public boolean pollLayoutChange() {
-return hasLayoutChanged;
-}
+        public boolean pollLayoutChange() {
+            return hasLayoutChanged;
+        }
 
-@Override
+        @Override
         public long oldestFrame() {
             return Long.MAX_VALUE;
         }

@@ -1,36 +1,37 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.TreeMap;
-import io.headrace.engine.segments.tier.TierStatus;
-import org.junit.jupiter.api.BeforeEach;
-import io.headrace.codecs.name.SegmentName;
-import java.util.SplittableRandom;
-import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.headrace.tiering.SyncChunkClient;
-import org.junit.jupiter.params.provider.MethodSource;
-import java.util.Map;
-import java.util.stream.IntStream;
-import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.function.UnaryOperator;
-import java.util.Objects;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.headrace.tiering.TestChunkClient;
-import io.headrace.tiering.ChunkStorage;
-import java.util.UUID;
-import org.junit.jupiter.api.Test;
-import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.ChunkLabel;
-import io.headrace.engine.log.Epochs;
-import java.util.Set;
-import java.util.List;
-import java.util.HashSet;
-import static org.assertj.core.api.Assertions.tuple;
 import static io.headrace.engine.segments.TieredPartition.FIRST;
 import static io.headrace.engine.segments.TieredPartition.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.log.Epochs;
+import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.ChunkStorage;
+import io.headrace.tiering.ChunkStorages;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.TestChunkClient;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Repairs an earlier state of a partition with the chunks that the partition has written since. */
 final class ChunkRecoveryTest {
@@ -76,7 +77,8 @@ final class ChunkRecoveryTest {
     }
 
     private SegmentsRepair rebuild() {
-        SegmentsRepair repair = new SegmentsRepair(checkpoint, Epochs.startOfNextEra(checkpointEpoch), 0, (segment, finding) -> {});
+        SegmentsRepair repair =
+                new SegmentsRepair(checkpoint, Epochs.startOfNextEra(checkpointEpoch), 0, (segment, finding) -> {});
         String prefix = repair.attachStorage(PARTITION, chunks.identity(), () -> 0);
         Set<String> stored = chunks.list(prefix);
         for (ChunkId id : repair.recovery().start(stored, checkpointEpoch)) {
@@ -109,11 +111,15 @@ final class ChunkRecoveryTest {
             }
         };
         Map<Integer, Integer> runs = new TreeMap<>();
-        new ChunkInventory(checkpoint, PARTITION).readIntactRuns(name, Integer.MAX_VALUE, source).forEach((offset, bytes) -> {
-            int from = offset.intValue();
-            assertThat(Arrays.mismatch(bytes, Arrays.copyOfRange(partition.expected(name), from, from + bytes.length))).isEqualTo(-1);
-            runs.put(from, from + bytes.length);
-        });
+        new ChunkInventory(checkpoint, PARTITION)
+                .readIntactRuns(name, Integer.MAX_VALUE, source)
+                .forEach((offset, bytes) -> {
+                    int from = offset.intValue();
+                    assertThat(Arrays.mismatch(
+                                    bytes, Arrays.copyOfRange(partition.expected(name), from, from + bytes.length)))
+                            .isEqualTo(-1);
+                    runs.put(from, from + bytes.length);
+                });
         return runs;
     }
 
@@ -128,7 +134,8 @@ final class ChunkRecoveryTest {
 
         assertThat(intactRuns(FIRST)).isEqualTo(Map.of(0, 600));
         assertThat(rebuilt(FIRST).attribute(SegmentsTestRig.WRITER)).isEqualTo(3);
-        assertThat(List.of(outcome.intact(), outcome.recovered(), outcome.lost())).containsExactly(600L, 500L, 0L);
+        assertThat(List.of(outcome.intact(), outcome.recovered(), outcome.lost()))
+                .containsExactly(600L, 500L, 0L);
     }
 
     @Test
@@ -138,7 +145,9 @@ final class ChunkRecoveryTest {
 
         SegmentsRepair repair = rebuild();
         assertThat(repair.recovery().unclaimedBytes(SECOND)).isEqualTo(500);
-        repair.reconcile(new ExpectedSegment(new SegmentCommand.Create(SECOND, 0, 0, 0), ExpectedSegment.Sealing.OPEN, 0, 0), false);
+        repair.reconcile(
+                new ExpectedSegment(new SegmentCommand.Create(SECOND, 0, 0, 0), ExpectedSegment.Sealing.OPEN, 0, 0),
+                false);
 
         assertThat(intactRuns(SECOND)).isEqualTo(Map.of(0, 500));
     }
@@ -146,7 +155,9 @@ final class ChunkRecoveryTest {
     @Test
     void omitsPartlyFlushedEvent() {
         appendAndFlush(FIRST, 2_500_000);
-        visibleLabels = labels -> labels.stream().filter(label -> SegmentLabel.decode(label.content()).offset() < 2_000_000).toList();
+        visibleLabels = labels -> labels.stream()
+                .filter(label -> SegmentLabel.decode(label.content()).offset() < 2_000_000)
+                .toList();
 
         rebuild();
 
@@ -170,7 +181,10 @@ final class ChunkRecoveryTest {
         partition.pauseLog(true);
         partition.submit(new SegmentCommand.MergeBatch(FIRST, List.of(TRANSACTION)));
         partition.status = TierStatus.NEW;
-        partition.runUntil("a flush is done or overdue", () -> partition.status.chunks() > 0 && (partition.status.logBytes() == 0 || partition.status.waitingMillis() > 100));
+        partition.runUntil(
+                "a flush is done or overdue",
+                () -> partition.status.chunks() > 0
+                        && (partition.status.logBytes() == 0 || partition.status.waitingMillis() > 100));
 
         rebuild();
 
@@ -192,7 +206,9 @@ final class ChunkRecoveryTest {
     void reservesOffsetsUpToReaderPosition() {
         rebuild().reserveOffsets(FIRST, 250);
 
-        assertThat(checkpoint.state().damage().all()).extracting(DamagedRange::from, DamagedRange::resumeOffset).containsExactly(tuple(100L, 250L));
+        assertThat(checkpoint.state().damage().all())
+                .extracting(DamagedRange::from, DamagedRange::resumeOffset)
+                .containsExactly(tuple(100L, 250L));
     }
 
     @Test
@@ -245,7 +261,9 @@ final class ChunkRecoveryTest {
 
         rebuild();
 
-        assertThat(boundaries).contains((int) rebuilt(FIRST).length).containsAll(intactRuns(FIRST).keySet());
+        assertThat(boundaries)
+                .contains((int) rebuilt(FIRST).length)
+                .containsAll(intactRuns(FIRST).keySet());
         if (isComplete) {
             assertThat(intactRuns(FIRST)).isEqualTo(Map.of(0, partition.length(FIRST)));
         }

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import io.headrace.engine.partition.PartitionRecovery;
 import io.headrace.engine.log.Callback;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.CheckpointStore;
@@ -11,6 +10,7 @@ import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionCheckpoints;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
+import io.headrace.engine.partition.PartitionRecovery;
 import io.headrace.engine.state.HeapBase;
 import io.headrace.engine.state.Layer;
 import io.headrace.engine.state.StateBase;
@@ -115,9 +115,10 @@ final class MemoryLog implements LogStore, CheckpointStore {
 
     /** Recovers the durable state into another machine, without fencing the owner. */
     void restore(SegmentsMachine machine, Runnable onRestored) {
-        PartitionRecovery.recoverOffline("copy", machine, new Owner(epoch), new Checkpoints(), Callback.of(done -> onRestored.run(), cause -> {
-            throw new AssertionError(cause);
-        }));
+        PartitionRecovery.recoverOffline(
+                "copy", machine, new Owner(epoch), new Checkpoints(), Callback.of(done -> onRestored.run(), cause -> {
+                    throw new AssertionError(cause);
+                }));
     }
 
     private final class Checkpoints implements PartitionCheckpoints {

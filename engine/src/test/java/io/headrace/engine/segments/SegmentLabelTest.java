@@ -2,21 +2,24 @@
 package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.Random;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.TreeMap;
-import java.util.Map;
+
 import io.headrace.engine.log.LogException;
 import io.netty.buffer.ByteBuf;
-import java.util.UUID;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 final class SegmentLabelTest {
-    private static final String VECTOR = "0100" + "07" + "03612f30" + "ac02" + "010b" + "0502" + "01" + "0000000000000001" + "0000000000000002" + "12";
+    private static final String VECTOR = "0100" + "07" + "03612f30" + "ac02" + "010b" + "0502" + "01"
+            + "0000000000000001" + "0000000000000002" + "12";
 
-    private final SegmentLabel label = new SegmentLabel(false, 7, "a/0", 300, 300, 310, 5, 7, new TreeMap<>(Map.of(new UUID(1, 2), 9L)));
+    private final SegmentLabel label =
+            new SegmentLabel(false, 7, "a/0", 300, 300, 310, 5, 7, new TreeMap<>(Map.of(new UUID(1, 2), 9L)));
 
     private static ByteBuf vector() {
         return Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(VECTOR));

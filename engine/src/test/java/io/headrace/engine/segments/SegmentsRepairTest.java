@@ -51,7 +51,7 @@ final class SegmentsRepairTest {
         Segment segment = reconcile(NAME, Sealing.OPEN, 0, 50, false);
         findings.clear();
         repair.discardLog(segment.id, chunk -> false);
-repair.finish(segment.id);
+        repair.finish(segment.id);
         assertThat(findings).containsExactly("offsets 0 to 50 are lost: the chunk is missing");
     }
 

@@ -193,7 +193,7 @@ class SnapshotFormatTest {
     @Test
     void rejectsUnknownVersion() {
         ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 4);
-assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
+        assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
                 .hasMessageContaining("unsupported version 4, expected 3: the data has a newer format");
     }

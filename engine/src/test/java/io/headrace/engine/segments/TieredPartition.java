@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.Loop;
@@ -26,6 +25,7 @@ import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +98,8 @@ final class TieredPartition implements AutoCloseable {
         this.options = options;
         this.blocks = blocks;
         partition = start();
-// Only now, so that a test can revoke it before the first tick.
-mayEnableLabels = true;
+        // Only now, so that a test can revoke it before the first tick.
+        mayEnableLabels = true;
     }
 
     private Partition<SegmentCommand, SegmentReply> start() {
@@ -141,7 +141,9 @@ mayEnableLabels = true;
                         tasks::add,
                         command -> tasks.add(() -> partition.submit(command, ignored)),
                         options,
-                        blocks, () -> mayEnableLabels, now -> status = now),
+                        blocks,
+                        () -> mayEnableLabels,
+                        now -> status = now),
                 SegmentMemoryLimits.ofIdle(idleSegments));
         PartitionOptions bounds = new PartitionOptions(4, 8 << 20, 2 << 20, 1 << 20, 1000);
         Partition<SegmentCommand, SegmentReply> fresh =
@@ -331,10 +333,10 @@ mayEnableLabels = true;
     /** Returns a copy of the current state, as a checkpoint would restore it. */
     SegmentsMachine copyState() {
         runUntilIdle();
-SegmentsMachine copy = new SegmentsMachine(ByteBufAllocator.DEFAULT);
+        SegmentsMachine copy = new SegmentsMachine(ByteBufAllocator.DEFAULT);
         AtomicBoolean isRestored = new AtomicBoolean();
-log.restore(copy, () -> isRestored.set(true));
-runUntil("the state is copied", isRestored::get);
+        log.restore(copy, () -> isRestored.set(true));
+        runUntil("the state is copied", isRestored::get);
         return copy;
     }
 

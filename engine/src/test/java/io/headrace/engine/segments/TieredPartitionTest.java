@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import io.headrace.tiering.SyncChunkClient;
-import io.netty.buffer.Unpooled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.segments.tier.TierLimits;
@@ -15,7 +13,9 @@ import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.FaultyChunkStorage;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
+import io.headrace.tiering.SyncChunkClient;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.DirectoryStream;
@@ -53,25 +53,28 @@ class TieredPartitionTest {
     }
 
     @Test
-void writesBaselineFormatsUntilLabelsArePermitted() {
-    try (ChunkStorage storage = fileStorage(); TieredPartition partition = TieredPartition.inLockstep(storage, TieredPartition.OPTIONS)) {
-        SyncChunkClient chunks = new SyncChunkClient(storage);
-        for (boolean isPermitted : List.of(false, true)) {
-            partition.mayEnableLabels = isPermitted;
-            partition.openBoth();
-            partition.appendToBoth(1);
-            partition.status = TierStatus.NEW;
-            partition.assertBothFlushed();
-            ByteBuf snapshot = Unpooled.buffer();
-            partition.copyState().snapshot(snapshot);
+    void writesBaselineFormatsUntilLabelsArePermitted() {
+        try (ChunkStorage storage = fileStorage();
+                TieredPartition partition = TieredPartition.inLockstep(storage, TieredPartition.OPTIONS)) {
+            SyncChunkClient chunks = new SyncChunkClient(storage);
+            for (boolean isPermitted : List.of(false, true)) {
+                partition.mayEnableLabels = isPermitted;
+                partition.openBoth();
+                partition.appendToBoth(1);
+                partition.status = TierStatus.NEW;
+                partition.assertBothFlushed();
+                ByteBuf snapshot = Unpooled.buffer();
+                partition.copyState().snapshot(snapshot);
 
-            assertThat(snapshot.getByte(0)).isEqualTo((byte) (isPermitted ? 3 : 2));
-            assertThat(chunks.list("").stream().anyMatch(chunk -> !chunks.readLabels(chunk).isEmpty())).isEqualTo(isPermitted);
+                assertThat(snapshot.getByte(0)).isEqualTo((byte) (isPermitted ? 3 : 2));
+                assertThat(chunks.list("").stream()
+                                .anyMatch(chunk -> !chunks.readLabels(chunk).isEmpty()))
+                        .isEqualTo(isPermitted);
+            }
         }
     }
-}
 
-@Test
+    @Test
     void supportsSkipDuringFlush() {
         try (ChunkStorage storage = fileStorage();
                 TieredPartition partition = new TieredPartition(storage)) {

@@ -73,8 +73,8 @@ public enum Metric {
     STORAGE_RETAINED_BYTES(Type.GAUGE, "Size of the journal files that only long-term storage retains"),
     STORAGE_OBSOLETE_BYTES(Type.GAUGE, "Bytes in retained files that no chunk refers to"),
     COMPRESSION_INPUT_BYTES(Type.COUNTER, "Bytes written to chunks or to bookies, before compression", "destination"),
-COMPRESSION_OUTPUT_BYTES(Type.COUNTER, "Bytes written to chunks or to bookies, after compression", "destination"),
-SCRUB_BYTES(Type.COUNTER, "Chunk and checkpoint bytes read by the scrubber"),
+    COMPRESSION_OUTPUT_BYTES(Type.COUNTER, "Bytes written to chunks or to bookies, after compression", "destination"),
+    SCRUB_BYTES(Type.COUNTER, "Chunk and checkpoint bytes read by the scrubber"),
     SCRUB_PASSES(Type.COUNTER, "Completed scrubber passes over a partition"),
     SCRUB_FAILURES(Type.COUNTER, "Scrubber steps that failed because the storage or the partition was unavailable"),
     STORAGE_FAILING(

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.monitor;
 
-import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.engine.log.LogAppendStats;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
@@ -13,6 +12,7 @@ import io.headrace.server.metrics.MetricSamples;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.storage.LongTermStorage;
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.control.ControlCounters;
 import io.headrace.verticles.control.MirrorLagTracker;
@@ -114,7 +114,7 @@ public final class NodeMetrics {
     }
 
     public void addStorage(LongTermStorage storage) {
-addCompression("chunks", storage.compression());
+        addCompression("chunks", storage.compression());
         metrics.add(samples -> {
             samples.add(Metric.STORAGE_WRITERS_BLOCKED, storage.isThrottlingWriters());
             storage.retainedFiles().ifPresent(files -> {

@@ -247,6 +247,7 @@ public final class ClusterNode {
         metrics.addHealth(health);
         metrics.addPartitions(host);
         metrics.addLogs(logs::stats);
+        metrics.addCompression("log", logs.compression().policy());
         metrics.addStore(wire.counters());
         metrics.addStorage(tier2);
         metrics.addCluster(monitor);

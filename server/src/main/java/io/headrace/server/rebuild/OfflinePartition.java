@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
-import io.netty.buffer.ByteBufUtil;
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.engine.log.Done;
 import io.headrace.engine.log.Epochs;
@@ -24,6 +23,7 @@ import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +44,7 @@ final class OfflinePartition implements AutoCloseable {
     private final @Nullable PartitionLog log;
     private final long epoch;
     private long frame;
-private long restoredEpoch;
+    private long restoredEpoch;
 
     /** @param logs the store that holds the intact log; null to rebuild the partition */
     OfflinePartition(
@@ -72,15 +72,15 @@ private long restoredEpoch;
     }
 
     String name() {
-return name;
-}
+        return name;
+    }
 
-/** Returns whether the partition's log is discarded. */
-boolean isRebuilt() {
-return log == null;
-}
+    /** Returns whether the partition's log is discarded. */
+    boolean isRebuilt() {
+        return log == null;
+    }
 
-long epoch() {
+    long epoch() {
         return epoch;
     }
 
@@ -106,7 +106,7 @@ long epoch() {
         if (intact != null) {
             loop.<Done>await(recovered -> PartitionRecovery.recoverOffline(name, machine, intact, store, recovered));
             frame = intact.nextFrame() - 1;
-            
+
             return;
         }
         for (Checkpoint checkpoint : checkpoints.discover(name, report)) {
@@ -131,7 +131,7 @@ long epoch() {
         }
         restoreRows(null).release();
         restoredEpoch = epoch - 1;
-report.accept("no usable checkpoint: ALL CONTENTS ARE LOST, except for events in chunks");
+        report.accept("no usable checkpoint: ALL CONTENTS ARE LOST, except for events in chunks");
     }
 
     private ByteBuf restoreRows(@Nullable Checkpoint checkpoint) {

@@ -2,34 +2,31 @@
 package io.headrace.server.rebuild;
 
 import io.headrace.client.internal.group.StoredGroupState;
-import java.util.Optional;
-import io.headrace.engine.segments.ChunkCatalog;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.name.Slots;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.partition.StateMachine;
+import io.headrace.engine.segments.ChunkCatalog;
 import io.headrace.engine.segments.SegmentsMachine;
-import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.engine.streams.SegmentInventory;
 import io.headrace.engine.streams.StreamsMachine;
 import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.cli.text.CommandException;
-import io.headrace.server.cli.text.Units;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import java.io.PrintStream;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -49,11 +46,11 @@ final class RebuildPlan implements AutoCloseable {
     private final List<String> streamsNames;
     private final List<SegmentInventory> inventories = new ArrayList<>();
     private final Map<String, OfflinePartition> partitions = new LinkedHashMap<>();
-private final List<SegmentsRebuild> segments = new ArrayList<>();
-private final RebuildReport report = new RebuildReport();
+    private final List<SegmentsRebuild> segments = new ArrayList<>();
+    private final RebuildReport report = new RebuildReport();
 
-/** The top-level directories of the storage, or null until they are needed. */
-private @Nullable Set<String> directories;
+    /** The top-level directories of the storage, or null until they are needed. */
+    private @Nullable Set<String> directories;
 
     /**
      * @param rebuilt the partitions whose logs are discarded
@@ -83,13 +80,15 @@ private @Nullable Set<String> directories;
         }
         for (String name : NodePartitions.segmentsNames(facts.segmentsPartitions())) {
             SegmentsMachine machine = OfflinePartition.newSegmentsMachine();
-            SegmentsRebuild rebuild = new SegmentsRebuild(load(name, machine), machine, storage, () -> findTag(name), report);
+            SegmentsRebuild rebuild =
+                    new SegmentsRebuild(load(name, machine), machine, storage, () -> findTag(name), report);
             segments.add(rebuild);
             rebuild.recover(segment -> isOrphan(segment, rebuilt.contains(name)));
         }
         for (int i = 0; i < inventories.size(); i++) {
             boolean metadataRebuilt = rebuilt.contains(streamsNames.get(i));
-            inventories.get(i).forEachExpected(expected -> ownerOf(expected.name()).reconcile(expected, metadataRebuilt));
+            inventories.get(i).forEachExpected(expected -> ownerOf(expected.name())
+                    .reconcile(expected, metadataRebuilt));
         }
         for (SegmentInventory inventory : inventories) {
             inventory.readerGroups().forEach((group, segment) -> report.addGroup(group, repairGroup(segment)));
@@ -99,7 +98,7 @@ private @Nullable Set<String> directories;
     }
 
     private OfflinePartition load(String name, StateMachine<?, ?> machine) {
-        
+
         try {
             OfflinePartition partition = new OfflinePartition(
                     name, machine, checkpoints, rebuilt.contains(name) ? null : Objects.requireNonNull(logs));
@@ -122,10 +121,12 @@ private @Nullable Set<String> directories;
     private long findTag(String partition) {
         if (directories == null) {
             Set<String> found = new HashSet<>();
-storage.list("", name -> found.add(name.substring(0, name.indexOf('/') + 1)));
-directories = found;
+            storage.list("", name -> found.add(name.substring(0, name.indexOf('/') + 1)));
+            directories = found;
         }
-        long[] tags = directories.stream().flatMapToLong(directory -> ChunkCatalog.parseTag(partition, directory).stream()).toArray();
+        long[] tags = directories.stream()
+                .flatMapToLong(directory -> ChunkCatalog.parseTag(partition, directory).stream())
+                .toArray();
         return tags.length == 1 && rebuilt.contains(partition) ? tags[0] : new SecureRandom().nextLong();
     }
 

@@ -1,17 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
-import java.io.PrintStream;
-import java.util.ArrayList;
 import io.headrace.codecs.name.Names;
-import java.util.List;
-import java.time.Instant;
-import java.util.LinkedHashMap;
-import io.headrace.server.cli.text.Units;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.segments.SegmentsRepair.Outcome;
+import io.headrace.server.cli.text.Units;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import io.headrace.engine.segments.SegmentsRepair.Outcome;
 
 /** Collects the results of a rebuild, and prints a summary per stream followed by the details. */
 final class RebuildReport {
@@ -25,7 +25,8 @@ final class RebuildReport {
     /** Adds a segment to the totals of its stream or table, unless it is internal or part of a transaction. */
     void addSegment(Outcome outcome) {
         SegmentName.parse(outcome.segment())
-                .filter(name -> !isInternal(name) && SegmentName.parent(outcome.segment()).isEmpty())
+                .filter(name -> !isInternal(name)
+                        && SegmentName.parent(outcome.segment()).isEmpty())
                 .ifPresent(name -> streams.merge(name.scopedStream(), outcome, RebuildReport::sum));
     }
 
@@ -34,7 +35,11 @@ final class RebuildReport {
     }
 
     private static Outcome sum(Outcome one, Outcome other) {
-        return new Outcome("", one.intact() + other.intact(), one.recovered() + other.recovered(), one.lost() + other.lost(),
+        return new Outcome(
+                "",
+                one.intact() + other.intact(),
+                one.recovered() + other.recovered(),
+                one.lost() + other.lost(),
                 Math.max(one.lastChangeMillis(), other.lastChangeMillis()));
     }
 
@@ -56,20 +61,39 @@ final class RebuildReport {
         out.println();
         out.printf(format, "STREAM", "INTACT", "RECOVERED", "KNOWN LOSS", "LAST WRITE");
         streams.forEach((name, totals) -> out.printf(format, cells(name, totals)));
-        out.printf(format, cells("total", streams.values().stream().reduce(new Outcome("", 0, 0, 0, 0), RebuildReport::sum)));
-        printSection(out, "Reader groups", groups.entrySet().stream().map(group -> group.getKey() + ": " + group.getValue()).toList());
-        printSection(out, "Partitions", partitionsByProblem.entrySet().stream().map(problem -> abbreviate(problem.getValue()) + ": " + problem.getKey()).toList());
+        out.printf(
+                format,
+                cells("total", streams.values().stream().reduce(new Outcome("", 0, 0, 0, 0), RebuildReport::sum)));
+        printSection(
+                out,
+                "Reader groups",
+                groups.entrySet().stream()
+                        .map(group -> group.getKey() + ": " + group.getValue())
+                        .toList());
+        printSection(
+                out,
+                "Partitions",
+                partitionsByProblem.entrySet().stream()
+                        .map(problem -> abbreviate(problem.getValue()) + ": " + problem.getKey())
+                        .toList());
         printSection(out, "Segments", findings.stream().sorted().toList());
     }
 
     private static Object[] cells(String name, Outcome totals) {
-        return new Object[] {name, Units.bytes(totals.intact()), Units.bytes(totals.recovered()), Units.bytes(totals.lost()),
-            totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000)};
+        return new Object[] {
+            name,
+            Units.bytes(totals.intact()),
+            Units.bytes(totals.recovered()),
+            Units.bytes(totals.lost()),
+            totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000)
+        };
     }
 
     private static String abbreviate(List<String> names) {
         int omitted = names.size() - MAX_LISTED_PARTITIONS;
-        return omitted <= 0 ? String.join(", ", names) : String.join(", ", names.subList(0, MAX_LISTED_PARTITIONS)) + " and " + omitted + " more";
+        return omitted <= 0
+                ? String.join(", ", names)
+                : String.join(", ", names.subList(0, MAX_LISTED_PARTITIONS)) + " and " + omitted + " more";
     }
 
     private static void printSection(PrintStream out, String title, List<String> lines) {

@@ -1,23 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
+import io.headrace.client.ProtocolException;
+import io.headrace.client.internal.group.StoredGroupState;
+import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.engine.segments.ChunkId;
-import io.headrace.tiering.StorageException;
-import io.headrace.engine.segments.SegmentsRepair;
+import io.headrace.engine.segments.ChunkInventory;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.SegmentsMachine;
-import io.headrace.client.internal.group.StoredGroupState;
-import java.util.List;
-import java.util.Set;
-import io.headrace.client.internal.revision.RevisionLog;
-import java.util.function.LongConsumer;
+import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.StorageException;
 import io.headrace.tiering.SyncChunkClient;
+import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import io.headrace.engine.segments.ChunkInventory;
-import io.headrace.client.ProtocolException;
+import java.util.function.Predicate;
 
 /** Runs the repair steps of one offline {@code segments} partition, and reads the chunks that they need. */
 final class SegmentsRebuild implements ChunkInventory.PieceSource {
@@ -36,7 +36,12 @@ final class SegmentsRebuild implements ChunkInventory.PieceSource {
      * @param partition the loaded partition of {@code machine}
      * @param tag supplies the tag of the chunk directory if the state has none
      */
-    SegmentsRebuild(OfflinePartition partition, SegmentsMachine machine, SyncChunkClient storage, LongSupplier tag, RebuildReport report) {
+    SegmentsRebuild(
+            OfflinePartition partition,
+            SegmentsMachine machine,
+            SyncChunkClient storage,
+            LongSupplier tag,
+            RebuildReport report) {
         this.partition = partition;
         this.isRebuilt = partition.isRebuilt();
         this.storage = storage;
@@ -83,14 +88,19 @@ final class SegmentsRebuild implements ChunkInventory.PieceSource {
     Optional<StoredGroupState> restoreGroup(String segment) {
         Optional<StoredGroupState> state = readGroup(segment);
         if (isRebuilt) {
-            state.ifPresent(found -> partition.run(() -> repair.restoreSnapshot(segment, found.snapshotOffset(), found.endOffset(), RevisionLog.MARK)));
+            state.ifPresent(found -> partition.run(() ->
+                    repair.restoreSnapshot(segment, found.snapshotOffset(), found.endOffset(), RevisionLog.MARK)));
         }
         return state;
     }
 
     private Optional<StoredGroupState> readGroup(String segment) {
         try {
-            return partition.call(() -> inventory.readIntactRuns(segment, MAX_GROUP_STATE_BYTES, this)).descendingMap().entrySet().stream()
+            return partition
+                    .call(() -> inventory.readIntactRuns(segment, MAX_GROUP_STATE_BYTES, this))
+                    .descendingMap()
+                    .entrySet()
+                    .stream()
                     .flatMap(run -> StoredGroupState.decode(run.getKey(), run.getValue()).stream())
                     .findFirst();
         } catch (StorageException | ProtocolException e) {

@@ -1,12 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import java.lang.management.ManagementFactory;
 import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+
 /**
  * Lets a standalone server compress only while its machine has CPU time to spare. Unlike a cluster, it saves no other
  * work by compressing, so a saturated server would lose throughput. A low rate is always permitted, so that a busy
@@ -35,8 +36,11 @@ final class CompressionThrottle implements IntPredicate {
 
     /** Creates a throttle that watches the machine, or the container if that has a CPU limit. */
     static CompressionThrottle forThisMachine() {
-        return new CompressionThrottle(System::nanoTime,
-                () -> ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system ? system.getCpuLoad() : -1);
+        return new CompressionThrottle(
+                System::nanoTime,
+                () -> ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                        ? system.getCpuLoad()
+                        : -1);
     }
 
     /** Returns whether the given number of bytes may be compressed now. */

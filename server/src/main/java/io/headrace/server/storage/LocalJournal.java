@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.tiering.StorageOptions;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.journal.CorruptJournalException;
 import io.headrace.persistence.journal.JournalLogStore;
@@ -13,6 +12,7 @@ import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.DiskPacer;
+import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.retained.RetainedFileOptions;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -149,7 +149,8 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
                 slackBytes,
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 () -> space(target, slackBytes));
-        return ChunkStorages.openShared(directory, storage, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
+        return ChunkStorages.openShared(
+                directory, storage, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
     }
 
     /** Space counts as short before writers are paused, so that cleaning can prevent the pause. */

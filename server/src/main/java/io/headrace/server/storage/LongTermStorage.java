@@ -1,9 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.server.settings.CompressionType;
-import io.headrace.tiering.StorageOptions;
-import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.SegmentCommand;
@@ -17,14 +14,17 @@ import io.headrace.server.Await;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
+import io.headrace.server.settings.CompressionType;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.StorageTraits;
 import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.tiering.claim.TokenIssuer;
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.tiering.retained.RetainedDirectory;
 import io.headrace.tiering.retained.RetainedFileManager;
 import io.vertx.core.Promise;
@@ -75,7 +75,7 @@ public final class LongTermStorage implements AutoCloseable {
     private final @Nullable ChunkStorage storage;
     private final @Nullable StorageClaim claim;
     private final StorageCallMetrics calls;
-private final CompressionPolicy compression;
+    private final CompressionPolicy compression;
     private final TierOptions options;
     private final TierBudgets budgets;
     private final BacklogLimiter limiter;
@@ -87,7 +87,9 @@ private final CompressionPolicy compression;
             URI address,
             @Nullable ChunkStorage storage,
             Function<ChunkStorage, TokenIssuer> issuer,
-            StorageCallMetrics calls, CompressionPolicy compression, TierOptions options,
+            StorageCallMetrics calls,
+            CompressionPolicy compression,
+            TierOptions options,
             TierBudgets budgets,
             BacklogLimiter limiter,
             Optional<RetainedFileManager> retained) {
@@ -102,7 +104,7 @@ private final CompressionPolicy compression;
             this.storage = claim.guard(storage);
         }
         this.calls = calls;
-this.compression = compression;
+        this.compression = compression;
         this.options = options;
         this.budgets = budgets;
         this.limiter = limiter;
@@ -125,11 +127,14 @@ this.compression = compression;
         }
         URI address = configured.orElse(data.resolve("tier2").toUri());
         StorageCallMetrics calls = new StorageCallMetrics();
-boolean compresses = settings.get(Settings.COMPRESSION) == CompressionType.ZSTD;
-CompressionPolicy compression = compresses && journal.isPresent() ? new CompressionPolicy(CompressionThrottle.forThisMachine()) : CompressionPolicy.fixed(compresses);
+        boolean compresses = settings.get(Settings.COMPRESSION) == CompressionType.ZSTD;
+        CompressionPolicy compression = compresses && journal.isPresent()
+                ? new CompressionPolicy(CompressionThrottle.forThisMachine())
+                : CompressionPolicy.fixed(compresses);
 
-        Optional<ChunkStorages.Opened> opened =
-                address.equals(Settings.NO_TIER2) ? Optional.empty() : Optional.of(open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings));
+        Optional<ChunkStorages.Opened> opened = address.equals(Settings.NO_TIER2)
+                ? Optional.empty()
+                : Optional.of(open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings));
         ChunkStorage storage =
                 opened.isEmpty() ? null : new MeasuredStorage(opened.get().storage(), calls);
         long max = storage == null ? Long.MAX_VALUE : settings.get(Settings.TIER2_LAG_MIB) * MIB;
@@ -145,7 +150,8 @@ CompressionPolicy compression = compresses && journal.isPresent() ? new Compress
                 address,
                 storage,
                 issuer,
-                calls, compression,
+                calls,
+                compression,
                 options,
                 budgets(Server.cacheBytes(settings), options),
                 new BacklogLimiter(max),
@@ -182,8 +188,8 @@ CompressionPolicy compression = compresses && journal.isPresent() ? new Compress
         return URI.create(storage.getScheme() + "://" + authority + path + query);
     }
 
-    private static ChunkStorages.Opened open(URI address, StorageOptions options, Optional<LocalJournal> journal, Settings settings)
-            throws IOException {
+    private static ChunkStorages.Opened open(
+            URI address, StorageOptions options, Optional<LocalJournal> journal, Settings settings) throws IOException {
         try {
             return journal.isPresent() && isDirectory(address)
                     ? journal.get().openStorage(ChunkStorages.directory(address), options, settings)
@@ -260,10 +266,18 @@ CompressionPolicy compression = compresses && journal.isPresent() ? new Compress
     }
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
-    public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self, BooleanSupplier mayEnableLabels) {
+    public TierContext createTier(
+            String partition, Loop loop, Consumer<SegmentCommand> self, BooleanSupplier mayEnableLabels) {
         partitions.put(partition, TierStatus.NEW);
         return new TierContext(
-                partition, storage, loop::execute, self, options, budgets, mayEnableLabels, status -> partitions.put(partition, status));
+                partition,
+                storage,
+                loop::execute,
+                self,
+                options,
+                budgets,
+                mayEnableLabels,
+                status -> partitions.put(partition, status));
     }
 
     /** Removes the status of a partition that this node no longer owns. */
@@ -394,7 +408,7 @@ CompressionPolicy compression = compresses && journal.isPresent() ? new Compress
                         "obsoleteBytes",
                         retained.map(RetainedFileManager::obsoleteBytes).orElse(0L))
                 .put("compressionRatio", compressionRatio())
-.put("waitingBytes", waitingBytes)
+                .put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))
                 .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes())
                 .put("writersWait", isThrottlingWriters())

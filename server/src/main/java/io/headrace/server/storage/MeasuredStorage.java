@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.server.storage.StorageCallMetrics.Operation;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -37,7 +37,8 @@ final class MeasuredStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         storage.put(chunk, bytes, labels, executor, calls.measure(Operation.PUT, put));
     }
 
@@ -58,8 +59,8 @@ final class MeasuredStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-storage.readLabels(chunk, executor, calls.measure(Operation.READ, labels));
-}
+        storage.readLabels(chunk, executor, calls.measure(Operation.READ, labels));
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -83,7 +84,12 @@ storage.readLabels(chunk, executor, calls.measure(Operation.READ, labels));
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         storage.merge(target, sources, labels, executor, calls.measure(Operation.MERGE, merged));
     }
 
@@ -109,7 +115,8 @@ storage.readLabels(chunk, executor, calls.measure(Operation.READ, labels));
         }
 
         @Override
-        public void write(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
+        public void write(
+                long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
             writer.write(offset, bytes, origin, labels, calls.measure(Operation.WRITE, written));
         }
 

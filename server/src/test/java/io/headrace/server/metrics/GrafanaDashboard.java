@@ -102,8 +102,14 @@ public final class GrafanaDashboard {
                             new Panel("Backlog size", "bytes", new Line(sum(Metric.STORAGE_BACKLOG_BYTES))),
                             new Panel("Backlog age", "s", new Line(max(Metric.STORAGE_BACKLOG_AGE_SECONDS))),
                             new Panel("Chunks", "short", new Line(sum(Metric.STORAGE_CHUNKS))),
-                            new Panel("Compression ratio", "short", new Line(rateBy(Metric.COMPRESSION_INPUT_BYTES, "destination") + " / " + rateBy(Metric.COMPRESSION_OUTPUT_BYTES, "destination"), "{{destination}}")),
-new Panel("Retained journal files", "bytes", new Line(sum(Metric.STORAGE_RETAINED_BYTES))),
+                            new Panel(
+                                    "Compression ratio",
+                                    "short",
+                                    new Line(
+                                            rateBy(Metric.COMPRESSION_INPUT_BYTES, "destination") + " / "
+                                                    + rateBy(Metric.COMPRESSION_OUTPUT_BYTES, "destination"),
+                                            "{{destination}}")),
+                            new Panel("Retained journal files", "bytes", new Line(sum(Metric.STORAGE_RETAINED_BYTES))),
                             new Panel(
                                     "Obsolete data in retained files",
                                     "bytes",

@@ -1,23 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
-import java.util.stream.Collectors;
-import java.net.URI;
-import io.headrace.client.HeadraceClient;
-import io.headrace.client.Delivery;
-import io.headrace.client.Serializers;
 import static io.headrace.server.node.InProcessCluster.events;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.Delivery;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -106,7 +106,9 @@ final class ClusterRebuildTest {
         Files.move(layout, cluster.tier2.resolve("cluster-layout"));
 
         List<Path> before = storedData();
-        assertThat(cluster.expect(0, rebuild)).contains("shop/orders", "preview").doesNotContainIgnoringCase("are lost");
+        assertThat(cluster.expect(0, rebuild))
+                .contains("shop/orders", "preview")
+                .doesNotContainIgnoringCase("are lost");
         assertThat(storedData()).isEqualTo(before);
         cluster.expect(0, rebuild + " --apply");
         cluster.expect(0, rebuild + " --apply");
@@ -134,11 +136,12 @@ final class ClusterRebuildTest {
 
         assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("add --partition segments-1");
         assertThat(cluster.expect(0, rebuild + " --apply --partition " + SEGMENTS))
-                .contains("shop/later/0.#epoch.0: recreated empty").doesNotContain("are lost");
+                .contains("shop/later/0.#epoch.0: recreated empty")
+                .doesNotContain("are lost");
 
-cluster.startNode();
-cluster.write("shop/orders", 200, 201);
-assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 201));
+        cluster.startNode();
+        cluster.write("shop/orders", 200, 201);
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 201));
         cluster.expect(0, "kvt put shop/prices tea 3");
         cluster.writeAndFlush("shop/later", 300, 310);
         assertThat(cluster.expect(0, "read shop/later")).isEqualTo(events(300, 310));
@@ -172,35 +175,44 @@ assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 201));
     }
 
     /** Processes events in the group until the given one, and returns them. */
-private String consumeThrough(int last) {
-    try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + cluster.firstNode().controller()))) {
-return client.readerGroups("shop").group("billing").reader("r", Serializers.utf8()).deliveries()
-.doOnNext(Delivery::ack).map(delivery -> delivery.value() + "\n").takeUntil((String event) -> event.equals(events(last, last + 1))).collect(Collectors.joining()).blockingGet();
-
-}
-}
-
-@Test
-void recoversFlushedEventsAndGroupPositionWithoutSegmentCheckpoints() throws Exception {
-    cluster.expect(0, "reader-group create shop/billing shop/orders");
-    assertThat(consumeThrough(99)).isEqualTo(events(0, 100));
-    cluster.writeAndFlush("shop/orders", 100, 2_000);
-    cluster.checkpointAndStopNodes();
-    loseZooKeeperAndBookies();
-    for (String partition : SEGMENTS.split(",", -1)) {
-        Files.move(checkpoints().resolve(partition), directory.resolve(partition));
+    private String consumeThrough(int last) {
+        try (HeadraceClient client =
+                HeadraceClient.connect(URI.create("tcp://" + cluster.firstNode().controller()))) {
+            return client.readerGroups("shop")
+                    .group("billing")
+                    .reader("r", Serializers.utf8())
+                    .deliveries()
+                    .doOnNext(Delivery::ack)
+                    .map(delivery -> delivery.value() + "\n")
+                    .takeUntil((String event) -> event.equals(events(last, last + 1)))
+                    .collect(Collectors.joining())
+                    .blockingGet();
+        }
     }
 
-    assertThat(cluster.expect(0, rebuild + " --apply")).containsSubsequence("STREAM", "shop/orders", "shop/billing: continues", "no usable checkpoint").doesNotContain("are lost");
+    @Test
+    void recoversFlushedEventsAndGroupPositionWithoutSegmentCheckpoints() throws Exception {
+        cluster.expect(0, "reader-group create shop/billing shop/orders");
+        assertThat(consumeThrough(99)).isEqualTo(events(0, 100));
+        cluster.writeAndFlush("shop/orders", 100, 2_000);
+        cluster.checkpointAndStopNodes();
+        loseZooKeeperAndBookies();
+        for (String partition : SEGMENTS.split(",", -1)) {
+            Files.move(checkpoints().resolve(partition), directory.resolve(partition));
+        }
 
-    cluster.startNode();
-    cluster.write("shop/orders", 2_000, 2_010);
-    assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 2_010));
-    assertThat(consumeThrough(2_009)).isEqualTo(events(100, 2_010));
-    cluster.expect(0, "verify");
-}
+        assertThat(cluster.expect(0, rebuild + " --apply"))
+                .containsSubsequence("STREAM", "shop/orders", "shop/billing: continues", "no usable checkpoint")
+                .doesNotContain("are lost");
 
-@Test
+        cluster.startNode();
+        cluster.write("shop/orders", 2_000, 2_010);
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 2_010));
+        assertThat(consumeThrough(2_009)).isEqualTo(events(100, 2_010));
+        cluster.expect(0, "verify");
+    }
+
+    @Test
     void followsTheRunbook() throws Exception {
         cluster.expect(0, "reader-group create shop/billing shop/orders");
         cluster.writeAndFlush("shop/orders", 100, 101);
@@ -236,7 +248,7 @@ void recoversFlushedEventsAndGroupPositionWithoutSegmentCheckpoints() throws Exc
         assertThat(cluster.expect(0, "read shop/orders"))
                 .contains(events(0, 101), events(110, 120))
                 .doesNotContain("event-105");
-assertThat(consumeThrough(119)).isEqualTo(events(0, 101) + events(110, 120));
+        assertThat(consumeThrough(119)).isEqualTo(events(0, 101) + events(110, 120));
         cluster.expect(0, "verify");
     }
 }

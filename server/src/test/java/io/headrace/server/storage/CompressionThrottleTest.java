@@ -1,10 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 
 final class CompressionThrottleTest {
     private static final int MIB = 1 << 20;
@@ -17,7 +18,10 @@ final class CompressionThrottleTest {
     private long permittedInNextSecond(double cpuLoad) {
         load = cpuLoad;
         nanos += TimeUnit.SECONDS.toNanos(1);
-        return LongStream.range(0, OFFERED_BYTES / MIB).filter(i -> throttle.test(MIB)).count() * MIB;
+        return LongStream.range(0, OFFERED_BYTES / MIB)
+                        .filter(i -> throttle.test(MIB))
+                        .count()
+                * MIB;
     }
 
     @Test

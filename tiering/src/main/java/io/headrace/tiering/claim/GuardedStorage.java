@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.claim;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -63,7 +63,8 @@ public class GuardedStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> callback) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> callback) {
         if (permitsChange(Change.WRITE, chunk, executor, callback)) {
             storage.put(chunk, bytes, labels, executor, callback);
         } else {
@@ -85,8 +86,8 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-storage.readLabels(chunk, executor, labels);
-}
+        storage.readLabels(chunk, executor, labels);
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> callback) {
@@ -114,7 +115,12 @@ storage.readLabels(chunk, executor, labels);
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> callback) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> callback) {
         if (permitsChange(Change.WRITE, target, executor, callback)) {
             storage.merge(target, sources, labels, executor, callback);
         }

@@ -15,7 +15,7 @@ public final class Compressor {
     static final int MIN_BYTES = 1 << 10;
 
     static final int BACKOFF_FACTOR = 32;
-private static final int SAMPLE_BYTES = 32 << 10;
+    private static final int SAMPLE_BYTES = 32 << 10;
 
     private final CompressionPolicy policy;
     private long bytesToSkip;
@@ -43,7 +43,7 @@ private static final int SAMPLE_BYTES = 32 << 10;
             bytesToSkip = body == null ? (long) BACKOFF_FACTOR * length : 0;
         }
         permittedBytes = Math.max(0, permittedBytes - length);
-policy.record(length, body == null ? length : body.readableBytes());
+        policy.record(length, body == null ? length : body.readableBytes());
         return body;
     }
 
@@ -62,7 +62,7 @@ policy.record(length, body == null ? length : body.readableBytes());
         }
         ByteBuf sample = CompressedBody.encode(data.slice(data.readerIndex(), SAMPLE_BYTES), SAMPLE_BYTES / 2);
         if (sample == null) {
-            bytesToNextSample = BACKOFF_FACTOR * SAMPLE_BYTES - length;
+            bytesToNextSample = (long) BACKOFF_FACTOR * SAMPLE_BYTES - length;
             return false;
         }
         sample.release();

@@ -19,8 +19,6 @@ final class BlockIndex {
     private long length;
     private long storedLength;
 
-
-
     /** Creates an empty index for a scan that starts at the given record. */
     static BlockIndex startingAt(long position) {
         BlockIndex index = new BlockIndex();
@@ -35,7 +33,7 @@ final class BlockIndex {
     static @Nullable Contents decode(RecordFormat format, ByteBuf record, long position) {
         boolean hasUsage = record.getByte(1) == RecordFormat.CONTENTS_WITH_USAGE;
         RecordFormat.Header header = format.parse(record, 0);
-if (header == null || !header.isContents() || !header.matches(record, HEADER_BYTES)) {
+        if (header == null || !header.isContents() || !header.matches(record, HEADER_BYTES)) {
             return null;
         }
         long blocks = -Math.floorDiv(-header.offset(), BLOCK_BYTES);

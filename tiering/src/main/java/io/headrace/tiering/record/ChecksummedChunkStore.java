@@ -2,24 +2,21 @@
 package io.headrace.tiering.record;
 
 import io.headrace.tiering.ChunkLabel;
-import java.io.InterruptedIOException;
-import io.headrace.tiering.compression.CompressionPolicy;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ConcurrentHashMap;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkSlice;
-import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /** Writes, reads and merges the checksummed chunks of one storage. Thread-safe. */
@@ -39,22 +36,22 @@ public final class ChecksummedChunkStore {
     private final Map<String, BlockIndex> indexes = new LinkedHashMap<>(16, 0.75f, true);
 
     public ChecksummedChunkStore(RawChunkStore raw, CompressionPolicy compression) {
-this.raw = raw;
-this.compression = compression;
+        this.raw = raw;
+        this.compression = compression;
     }
 
     /** Creates a sealed chunk. The caller keeps ownership of the data. */
     public void put(ChunkName chunk, ByteBuf data, List<ChunkLabel> labels) throws IOException {
-RecordWriter writer = newWriter(chunk);
-writer.setLabels(labels);
-writer.appendAndSeal(0, data);
-}
+        RecordWriter writer = newWriter(chunk);
+        writer.setLabels(labels);
+        writer.appendAndSeal(0, data);
+    }
 
     /** Creates a chunk for appending. Its offsets and lengths exclude record headers. */
     public OpenChunk create(ChunkName chunk) throws IOException {
         RecordWriter writer = newWriter(chunk);
-writer.create();
-return writer;
+        writer.create();
+        return writer;
     }
 
     private RecordWriter newWriter(ChunkName chunk) {
@@ -70,15 +67,15 @@ return writer;
         RecordReader reader = new RecordReader(raw, chunk);
         long end = offset + into.writableBytes();
         BlockIndex index = cached(chunk);
-if (index == null) {
-CountDownLatch own = new CountDownLatch(1);
-CountDownLatch other = loads.putIfAbsent(chunk.name(), own);
-if (other == null) {
-reader.read(loadFirst(chunk, reader, end, own), offset, into);
-return;
-}
-index = awaitIndex(chunk, other);
-}
+        if (index == null) {
+            CountDownLatch own = new CountDownLatch(1);
+            CountDownLatch other = loads.putIfAbsent(chunk.name(), own);
+            if (other == null) {
+                reader.read(loadFirst(chunk, reader, end, own), offset, into);
+                return;
+            }
+            index = awaitIndex(chunk, other);
+        }
         if (index != null) {
             try {
                 reader.read(index.length() >= end ? index : load(chunk, reader, index.copy(), end), offset, into);
@@ -92,10 +89,11 @@ index = awaitIndex(chunk, other);
             }
         }
         RecordReader fresh = new RecordReader(raw, chunk);
-fresh.read(load(chunk, fresh, new BlockIndex(), end), offset, into);
+        fresh.read(load(chunk, fresh, new BlockIndex(), end), offset, into);
     }
 
-    private BlockIndex loadFirst(ChunkName chunk, RecordReader reader, long length, CountDownLatch done) throws IOException {
+    private BlockIndex loadFirst(ChunkName chunk, RecordReader reader, long length, CountDownLatch done)
+            throws IOException {
         try {
             return load(chunk, reader, new BlockIndex(), length);
         } finally {
@@ -143,7 +141,8 @@ fresh.read(load(chunk, fresh, new BlockIndex(), end), offset, into);
             return contents.usage();
         }
         FileUsage[] usage = {FileUsage.NONE};
-        new RecordScanner(raw, chunk, reader.storedSize()).scan(new BlockIndex(), () -> true, (ranges, position) -> usage[0] = usage[0].plus(ranges, position));
+        new RecordScanner(raw, chunk, reader.storedSize())
+                .scan(new BlockIndex(), () -> true, (ranges, position) -> usage[0] = usage[0].plus(ranges, position));
         return usage[0];
     }
 
@@ -177,10 +176,10 @@ fresh.read(load(chunk, fresh, new BlockIndex(), end), offset, into);
             return;
         }
         RecordWriter writer = newWriter(target);
-writer.setLabels(labels);
-int size = (int) Math.min(total, COPY_BYTES);
+        writer.setLabels(labels);
+        int size = (int) Math.min(total, COPY_BYTES);
         ByteBuf buffer = PooledByteBufAllocator.DEFAULT.directBuffer(size, size);
-        
+
         try {
             for (ChunkSlice source : sources) {
                 for (long position = 0; position < source.length(); ) {
@@ -207,7 +206,7 @@ int size = (int) Math.min(total, COPY_BYTES);
     /** Returns whether an earlier attempt completed the merge. */
     private boolean isMerged(ChunkName target, long total) throws IOException {
         try {
-raw.length(target);
+            raw.length(target);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.NOT_FOUND) {
                 return false;
@@ -236,6 +235,4 @@ raw.length(target);
             indexes.remove(indexes.keySet().iterator().next());
         }
     }
-
-
 }

@@ -1,14 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
-import io.headrace.tiering.ChunkName;
-import io.netty.buffer.Unpooled;
 import io.headrace.tiering.ChunkLabel;
-import org.jspecify.annotations.Nullable;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.compression.Compressor;
-import io.netty.buffer.CompositeByteBuf;
-import java.util.List;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The records of one write, which must be released. */
 final class RecordBatch implements AutoCloseable {
@@ -59,7 +59,8 @@ final class RecordBatch implements AutoCloseable {
         for (int last = 0; last < ranges.size(); last++) {
             long end = ranges.get(last).end();
             if (end % RecordFormat.BLOCK_BYTES == 0 || last == ranges.size() - 1) {
-                addIndexed(RecordFormat.REFERENCES, RecordFormat.encodeReferences(ranges.subList(first, last + 1)), end);
+                addIndexed(
+                        RecordFormat.REFERENCES, RecordFormat.encodeReferences(ranges.subList(first, last + 1)), end);
                 first = last + 1;
             }
         }

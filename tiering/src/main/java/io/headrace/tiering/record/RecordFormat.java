@@ -2,19 +2,19 @@
 package io.headrace.tiering.record;
 
 import io.headrace.tiering.ChunkLabel;
-import io.headrace.tiering.compression.CompressedBody;
-import io.netty.buffer.ByteBufUtil;
-import java.util.Optional;
-import io.headrace.tiering.StorageException;
-import java.util.zip.DataFormatException;
 import io.headrace.tiering.ChunkName;
+import io.headrace.tiering.StorageException;
+import io.headrace.tiering.compression.CompressedBody;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
+import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and validates the records of one chunk. The package documentation specifies the format. */
@@ -25,8 +25,8 @@ final class RecordFormat {
     static final int CONTENTS = 2;
     static final int REFERENCES = 3;
     static final int CONTENTS_WITH_USAGE = 4;
-static final int COMPRESSED = 5;
-static final int LABEL = 6;
+    static final int COMPRESSED = 5;
+    static final int LABEL = 6;
 
     /** References are used only below this chunk offset and file position, so that {@link FileUsage} fits 32 bits. */
     static final int MAX_REFERENCED_BYTES = 1 << 30;
@@ -80,15 +80,19 @@ static final int LABEL = 6;
         int type = buffer.getUnsignedByte(index + 1);
         long offset = buffer.getLong(index + 2);
         int length = buffer.getInt(index + 10);
-        boolean fits = switch (type) {
-            case BYTES, COMPRESSED -> length <= remainingInBlock(offset);
-            case REFERENCES -> length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES;
-            case LABEL -> length >= Integer.BYTES && length <= ChunkLabel.MAX_BYTES_PER_CHUNK;
-            case CONTENTS, CONTENTS_WITH_USAGE -> true;
-            default -> throw new StorageException(StorageException.Kind.BAD_REQUEST,
-                    "chunk " + new String(name, StandardCharsets.UTF_8) + " has a record of unknown type " + type
-                    + ", which a newer version of Headrace has written: upgrade this server");
-        };
+        boolean fits =
+                switch (type) {
+                    case BYTES, COMPRESSED -> length <= remainingInBlock(offset);
+                    case REFERENCES -> length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES;
+                    case LABEL -> length >= Integer.BYTES && length <= ChunkLabel.MAX_BYTES_PER_CHUNK;
+                    case CONTENTS, CONTENTS_WITH_USAGE -> true;
+                    default ->
+                        throw new StorageException(
+                                StorageException.Kind.BAD_REQUEST,
+                                "chunk " + new String(name, StandardCharsets.UTF_8) + " has a record of unknown type "
+                                        + type
+                                        + ", which a newer version of Headrace has written: upgrade this server");
+                };
         return fits && offset >= 0 && length > 0 ? new Header(type, offset, length, buffer.getInt(index + 14)) : null;
     }
 
@@ -109,7 +113,10 @@ static final int LABEL = 6;
     }
 
     static ByteBuf encodeLabel(ChunkLabel label) {
-        return Unpooled.wrappedBuffer(new byte[Integer.BYTES + label.content().readableBytes()]).clear().writeInt(label.length()).writeBytes(label.content().slice());
+        return Unpooled.wrappedBuffer(new byte[Integer.BYTES + label.content().readableBytes()])
+                .clear()
+                .writeInt(label.length())
+                .writeBytes(label.content().slice());
     }
 
     /** Decodes the body of a label record. Returns empty if it is corrupt. */

@@ -1,34 +1,28 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
-import io.headrace.tiering.compression.CompressedBody;
-import io.headrace.tiering.ChunkLabel;
-import java.util.zip.DataFormatException;
-import java.io.IOException;
 import static io.headrace.tiering.record.RecordFormat.BLOCK_BYTES;
 import static io.headrace.tiering.record.RecordFormat.HEADER_BYTES;
 
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.compression.CompressedBody;
 import io.headrace.tiering.record.RecordFormat.Header;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.ObjLongConsumer;
+import java.util.zip.DataFormatException;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and verifies the data of one chunk. */
 final class RecordReader {
     /** Fits the contents record for chunks of up to almost 2 GiB. Larger chunks are scanned. */
     private static final int TAIL_BYTES = 64 << 10;
-
-
-
-
 
     /** Stored size of a labeled block of one-byte records. A block that appears larger is followed by a corrupt region. */
     private static final int MAX_STORED_BYTES = BLOCK_BYTES * (1 + HEADER_BYTES) + ChunkLabel.MAX_BYTES_PER_CHUNK;
@@ -81,19 +75,15 @@ final class RecordReader {
         tail = last;
         int count = tail.readableBytes();
         int bytes = count < Integer.BYTES ? 0 : tail.getInt(count - Integer.BYTES);
-        return bytes <= HEADER_BYTES || bytes > count ? null : BlockIndex.decode(format, tail.slice(count - bytes, bytes), size - bytes);
+        return bytes <= HEADER_BYTES || bytes > count
+                ? null
+                : BlockIndex.decode(format, tail.slice(count - bytes, bytes), size - bytes);
     }
 
     /** Returns the stored size that {@link #readContents} found. */
     long storedSize() {
         return size;
     }
-
-
-
-
-
-
 
     /** Fills a buffer with verified data. Its writer index moves only on success. */
     void read(BlockIndex index, long offset, ByteBuf into) {
@@ -135,8 +125,8 @@ final class RecordReader {
                 done += count;
             }
             if (total > 0) {
-fetch(position, all.clear());
-}
+                fetch(position, all.clear());
+            }
             List<RangeReference> referenced = new ArrayList<>();
             parts.forEach(part -> verify(part, index, referenced));
             if (!referenced.isEmpty()) {
@@ -183,7 +173,8 @@ fetch(position, all.clear());
             return;
         }
         Header header = format.parse(part.stored, 0);
-if (header == null || header.type() != RecordFormat.BYTES
+        if (header == null
+                || header.type() != RecordFormat.BYTES
                 || header.offset() != part.offset
                 || header.length() != part.target.capacity()
                 || !header.matches(part.target, 0)) {
@@ -198,7 +189,7 @@ if (header == null || header.type() != RecordFormat.BYTES
     private void verifyAndCopy(Part part, BlockIndex index, List<RangeReference> referenced) {
         long blockStart = part.offset - part.offset % BLOCK_BYTES;
         long blockEnd = Math.min(blockStart + BLOCK_BYTES, index.length());
-        
+
         long located = blockStart;
         int position = 0;
         while (located < part.end()) {
@@ -206,11 +197,11 @@ if (header == null || header.type() != RecordFormat.BYTES
                 throw corrupt(located, blockEnd);
             }
             Header header = format.parse(part.stored, position);
-if (header != null && header.type() == RecordFormat.LABEL) {
-position += HEADER_BYTES + header.length();
-continue;
-}
-if (header == null || header.isContents() || header.offset() < located || header.offset() >= blockEnd) {
+            if (header != null && header.type() == RecordFormat.LABEL) {
+                position += HEADER_BYTES + header.length();
+                continue;
+            }
+            if (header == null || header.isContents() || header.offset() < located || header.offset() >= blockEnd) {
                 position++;
                 continue;
             }
@@ -257,7 +248,11 @@ if (header == null || header.isContents() || header.offset() < located || header
             return end;
         }
         boolean isWhole = header.offset() >= part.offset && end <= part.end();
-        ByteBuf data = isWhole ? part.target.slice((int) (header.offset() - part.offset), length).retain() : allocate(length);
+        ByteBuf data = isWhole
+                ? part.target
+                        .slice((int) (header.offset() - part.offset), length)
+                        .retain()
+                : allocate(length);
         try {
             CompressedBody.decode(part.stored.slice(body, header.length()), data.clear());
             if (!isWhole) {
@@ -266,7 +261,9 @@ if (header == null || header.isContents() || header.offset() < located || header
             return end;
         } catch (DataFormatException e) {
             throw StorageException.corruptRange(
-                    "chunk " + chunk.name() + " has a corrupt compressed record: " + e.getMessage(), header.offset(), end);
+                    "chunk " + chunk.name() + " has a corrupt compressed record: " + e.getMessage(),
+                    header.offset(),
+                    end);
         } finally {
             data.release();
         }

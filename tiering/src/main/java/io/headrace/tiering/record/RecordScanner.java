@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
-import io.headrace.tiering.ChunkName;
-import io.netty.buffer.Unpooled;
-import io.headrace.tiering.ChunkLabel;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
-import io.netty.buffer.ByteBuf;
-import java.util.List;
 import static io.headrace.tiering.record.RecordFormat.HEADER_BYTES;
 
+import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.record.RecordFormat.Header;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 
 /** Finds the records of one chunk sequentially, without its contents record. Skips corrupt records. */
@@ -98,7 +98,10 @@ final class RecordScanner {
     }
 
     private ByteBuf body(Header header, long position) {
-        int start = fetch(position + HEADER_BYTES, header.length(), header.type() == RecordFormat.COMPRESSED ? WINDOW_BYTES : HEADER_BYTES);
+        int start = fetch(
+                position + HEADER_BYTES,
+                header.length(),
+                header.type() == RecordFormat.COMPRESSED ? WINDOW_BYTES : HEADER_BYTES);
         return window.slice(start, header.length());
     }
 
@@ -106,7 +109,8 @@ final class RecordScanner {
     private int fetch(long position, int count, int readAheadBytes) {
         if (position + count > windowStart + window.capacity()) {
             windowStart = position;
-            window = Unpooled.wrappedBuffer(new byte[(int) Math.min(size - position, count + readAheadBytes)]).clear();
+            window = Unpooled.wrappedBuffer(new byte[(int) Math.min(size - position, count + readAheadBytes)])
+                    .clear();
             raw.read(chunk, position, window);
         }
         return (int) (position - windowStart);

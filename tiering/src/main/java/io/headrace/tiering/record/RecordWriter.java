@@ -1,22 +1,22 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
-import io.headrace.tiering.ChunkName;
-import io.netty.buffer.Unpooled;
 import io.headrace.tiering.ChunkLabel;
-import java.util.ArrayList;
-import io.netty.buffer.PooledByteBufAllocator;
-import io.headrace.tiering.compression.CompressionPolicy;
-import java.util.function.Consumer;
-import io.headrace.tiering.worker.OpenChunk;
+import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.LogRanges;
-import io.netty.buffer.ByteBufUtil;
-import org.jspecify.annotations.Nullable;
-import java.io.IOException;
-import io.headrace.tiering.compression.Compressor;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.compression.CompressionPolicy;
+import io.headrace.tiering.compression.Compressor;
+import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the records of one checksummed chunk. Its offsets and lengths count data, not stored bytes. */
 final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
@@ -39,7 +39,8 @@ final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
     private long labelBytes;
 
     /** @param indexListener receives the chunk's index whenever more data has become readable */
-    RecordWriter(RawChunkStore raw, ChunkName chunk, CompressionPolicy compression, Consumer<BlockIndex> indexListener) {
+    RecordWriter(
+            RawChunkStore raw, ChunkName chunk, CompressionPolicy compression, Consumer<BlockIndex> indexListener) {
         this.raw = raw;
         this.chunk = chunk;
         this.compression = compression;
@@ -57,11 +58,13 @@ final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
 
     /** Sets the labels that precede the next data. */
     void setLabels(List<ChunkLabel> labels) {
-        long total = labelBytes + labels.stream().mapToLong(ChunkLabel::storedBytes).sum();
+        long total =
+                labelBytes + labels.stream().mapToLong(ChunkLabel::storedBytes).sum();
         if (total > ChunkLabel.MAX_BYTES_PER_CHUNK) {
-            throw new StorageException(StorageException.Kind.BAD_REQUEST,
+            throw new StorageException(
+                    StorageException.Kind.BAD_REQUEST,
                     "the labels of chunk " + chunk.name() + " take " + total + " bytes, but the limit is "
-                    + ChunkLabel.MAX_BYTES_PER_CHUNK + "; write to another chunk");
+                            + ChunkLabel.MAX_BYTES_PER_CHUNK + "; write to another chunk");
         }
         labelBytes = total;
         pendingLabels = labels;
@@ -85,7 +88,10 @@ final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
 
     /** References save a write, whereas compressed records let the journal free its files. */
     private boolean prefersCompression(ByteBuf data) {
-        return mayCompress() && raw.traits().referencesLog() && raw.references().hasSpace(data.readableBytes()) && compressor.expectsToHalve(data);
+        return mayCompress()
+                && raw.traits().referencesLog()
+                && raw.references().hasSpace(data.readableBytes())
+                && compressor.expectsToHalve(data);
     }
 
     /** See {@link ChunkLabel}. */
@@ -142,8 +148,10 @@ final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
             batch.addData(data, mayCompress() ? compressor : null);
             int bytes = batch.bytes().readableBytes();
             if (bytes > 0 && !raw.references().hasSpace(bytes)) {
-                throw new StorageException(StorageException.Kind.FULL,
-                        "no space left to copy " + bytes + " bytes to long-term storage; add disk space or delete streams");
+                throw new StorageException(
+                        StorageException.Kind.FULL,
+                        "no space left to copy " + bytes
+                                + " bytes to long-term storage; add disk space or delete streams");
             }
             if (seals) {
                 batch.addContents(usage);
@@ -154,11 +162,14 @@ final class RecordWriter implements OpenChunk, ReferenceStore.Appender {
 
     private void store(ByteBuf records, BlockIndex next, boolean seals) throws IOException {
         boolean becomesReadable = seals || raw.traits().readableBeforeSeal();
-        if (becomesReadable || next.storedLength() - writtenBytes >= raw.traits().minimumWriteBytes()) {
+        if (becomesReadable
+                || next.storedLength() - writtenBytes >= raw.traits().minimumWriteBytes()) {
             buffered.add(records.retain());
             flush(seals);
         } else {
-            buffered.add(PooledByteBufAllocator.DEFAULT.directBuffer(records.readableBytes()).writeBytes(records));
+            buffered.add(PooledByteBufAllocator.DEFAULT
+                    .directBuffer(records.readableBytes())
+                    .writeBytes(records));
         }
         index = next;
         if (becomesReadable) {

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
@@ -45,7 +45,8 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
     private static final int MAX_MERGE_BYTES = 16 << 20;
 
     /** The deadline allows for a chunk of the default rollover size. */
-    private static final OperationWeight LABEL_SCAN_WEIGHT = new OperationWeight(ChunkLabel.MAX_BYTES_PER_CHUNK, 128 << 20);
+    private static final OperationWeight LABEL_SCAN_WEIGHT =
+            new OperationWeight(ChunkLabel.MAX_BYTES_PER_CHUNK, 128 << 20);
 
     private final String storage;
     private final StorageOperationScheduler operations;
@@ -63,7 +64,7 @@ public abstract class BlockingChunkStorage implements ChunkStorage {
 
     BlockingChunkStorage(String storage, StorageOptions options, DeadlineTimer timer) {
         this.storage = storage;
-this.records = new ChecksummedChunkStore(new RawStoreAdapter(), options.compression());
+        this.records = new ChecksummedChunkStore(new RawStoreAdapter(), options.compression());
         this.operations = new StorageOperationScheduler(storage, options, timer);
     }
 
@@ -163,7 +164,8 @@ this.records = new ChecksummedChunkStore(new RawStoreAdapter(), options.compress
     }
 
     @Override
-    public final void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public final void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         submit(
                 "writing chunk " + chunk,
                 OperationWeight.of(bytes.readableBytes()),
@@ -227,8 +229,15 @@ this.records = new ChecksummedChunkStore(new RawStoreAdapter(), options.compress
 
     @Override
     public final void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-submit("reading the labels of chunk " + chunk, LABEL_SCAN_WEIGHT, executor, labels, () -> records.readLabels(ChunkName.of(chunk)), found -> {}, () -> {});
-}
+        submit(
+                "reading the labels of chunk " + chunk,
+                LABEL_SCAN_WEIGHT,
+                executor,
+                labels,
+                () -> records.readLabels(ChunkName.of(chunk)),
+                found -> {},
+                () -> {});
+    }
 
     @Override
     public final void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -260,7 +269,12 @@ submit("reading the labels of chunk " + chunk, LABEL_SCAN_WEIGHT, executor, labe
     }
 
     @Override
-    public final void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public final void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         long total = sources.stream().mapToLong(ChunkSlice::length).sum();
         submit(
                 "merging " + sources.size() + " chunks into " + target,

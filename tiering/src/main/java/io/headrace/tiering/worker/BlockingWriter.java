@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.worker;
 
-import io.headrace.tiering.ChunkLabel;
-import java.util.List;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**

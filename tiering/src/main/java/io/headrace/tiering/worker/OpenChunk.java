@@ -2,10 +2,10 @@
 package io.headrace.tiering.worker;
 
 import io.headrace.tiering.ChunkLabel;
-import java.util.List;
 import io.headrace.tiering.LogRanges;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
+import java.util.List;
 
 /** A chunk that is open for writing. Called by one worker at a time; all methods may block. */
 public interface OpenChunk {

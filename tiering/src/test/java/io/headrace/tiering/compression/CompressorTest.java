@@ -1,16 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.compression;
 
-import org.junit.jupiter.api.Test;
-import io.headrace.tiering.SeededBytes;
-import java.util.Random;
-import io.netty.buffer.ByteBuf;
-import java.util.Arrays;
-import io.netty.buffer.Unpooled;
-import java.util.zip.DataFormatException;
-import io.netty.buffer.ByteBufUtil;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.tiering.SeededBytes;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.Arrays;
 import java.util.Objects;
+import java.util.Random;
+import java.util.zip.DataFormatException;
+import org.junit.jupiter.api.Test;
 
 final class CompressorTest {
     private static final int SIZE = 64 << 10;

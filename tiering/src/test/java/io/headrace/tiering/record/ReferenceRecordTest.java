@@ -28,7 +28,7 @@ class ReferenceRecordTest {
     @Test
     void encodesAndDecodesReferencesVector() {
         ByteBuf body = RecordFormat.encodeReferences(ranges);
-ByteBuf record = Unpooled.copiedBuffer(format.header(RecordFormat.REFERENCES, 0, body), body);
+        ByteBuf record = Unpooled.copiedBuffer(format.header(RecordFormat.REFERENCES, 0, body), body);
 
         assertThat(ByteBufUtil.hexDump(record)).isEqualTo(REFERENCES);
         assertThat(decodeReferences(bytes(REFERENCES))).isEqualTo(ranges);

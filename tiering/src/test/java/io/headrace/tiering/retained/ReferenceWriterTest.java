@@ -1,22 +1,22 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.retained;
 
-import io.headrace.tiering.SeededBytes;
-import io.headrace.tiering.SyncChunkClient;
-import io.headrace.tiering.ChunkLabel;
-import io.netty.buffer.Unpooled;
-import io.headrace.tiering.TestChunkClient;
-import java.util.List;
-import io.headrace.tiering.Callback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.tiering.Callback;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.LogRanges;
+import io.headrace.tiering.SeededBytes;
 import io.headrace.tiering.StorageException;
+import io.headrace.tiering.SyncChunkClient;
+import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.retained.RetainedFileOptions.Space;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

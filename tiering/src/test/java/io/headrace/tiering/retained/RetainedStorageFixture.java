@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.retained;
 
-import io.headrace.tiering.StorageOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.tiering.Callback;
@@ -12,6 +11,7 @@ import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.Done;
 import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.SeededBytes;
+import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.TestChunkClient;
 import io.headrace.tiering.retained.RetainedFileOptions.Space;
@@ -58,7 +58,8 @@ abstract class RetainedStorageFixture {
 
     ChunkStorages.Opened open(int minWriteBytes, int minRangeBytes, long heapBytes) {
         return ChunkStorages.openShared(
-                root, StorageOptions.DEFAULTS,
+                root,
+                StorageOptions.DEFAULTS,
                 DiskPacer.NONE,
                 journal,
                 new RetainedFileOptions(minWriteBytes, minRangeBytes, 0, heapBytes, () -> space));

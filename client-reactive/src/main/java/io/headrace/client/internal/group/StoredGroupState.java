@@ -1,16 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
-import io.netty.buffer.Unpooled;
-import org.jspecify.annotations.Nullable;
 import io.headrace.client.ProtocolException;
-import java.util.function.BiConsumer;
 import io.headrace.client.internal.format.StateFrames;
-import io.netty.buffer.ByteBuf;
-import java.util.Optional;
-import java.util.Map;
-import java.util.TreeMap;
 import io.headrace.codecs.wire.EventFrames;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group's state as decoded from the bytes of its state segment, without a server. A rebuild uses it to keep the group.
@@ -38,13 +38,18 @@ public record StoredGroupState(long snapshotOffset, long endOffset, Map<String, 
                     state = model.states().deserialize(snapshot.bytes().nioBuffer());
                     snapshotOffset = offset + in.readerIndex() - EventFrames.sizeOf(entry);
                 } else if (frame instanceof StateFrames.Changes changes && state != null) {
-                    state = state.applyAll(changes.all().stream().map(change -> model.changes().deserialize(change.nioBuffer())).toList());
+                    state = state.applyAll(changes.all().stream()
+                            .map(change -> model.changes().deserialize(change.nioBuffer()))
+                            .toList());
                 }
             }
         } catch (RuntimeException e) {
-            throw new ProtocolException("invalid state entry near offset " + (offset + in.readerIndex()) + ": " + e.getMessage(), e);
+            throw new ProtocolException(
+                    "invalid state entry near offset " + (offset + in.readerIndex()) + ": " + e.getMessage(), e);
         }
-        return state == null ? Optional.empty() : Optional.of(new StoredGroupState(snapshotOffset, offset + in.readerIndex(), highestOffsets(state)));
+        return state == null
+                ? Optional.empty()
+                : Optional.of(new StoredGroupState(snapshotOffset, offset + in.readerIndex(), highestOffsets(state)));
     }
 
     private static @Nullable ByteBuf next(ByteBuf in) {
@@ -55,11 +60,14 @@ public record StoredGroupState(long snapshotOffset, long endOffset, Map<String, 
         Map<String, Long> highest = new TreeMap<>(state.unassigned());
         state.assigned().values().forEach(highest::putAll);
         state.future().keySet().forEach(segment -> highest.putIfAbsent(segment, 0L));
-        BiConsumer<String, Long> raise = (segment, offset) -> highest.computeIfPresent(segment, (name, known) -> Math.max(known, offset));
+        BiConsumer<String, Long> raise =
+                (segment, offset) -> highest.computeIfPresent(segment, (name, known) -> Math.max(known, offset));
         state.lastRead().forEach(raise);
         state.checkpoints().last().forEach(raise);
         state.checkpoints().offsets().values().forEach(offsets -> offsets.forEach(raise));
-        state.progress().forEach((segment, progress) -> progress.processed().values().forEach(end -> raise.accept(segment, end)));
+        state.progress()
+                .forEach((segment, progress) ->
+                        progress.processed().values().forEach(end -> raise.accept(segment, end)));
         return highest;
     }
 }

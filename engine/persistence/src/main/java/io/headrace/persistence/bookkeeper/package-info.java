@@ -18,8 +18,8 @@
  * descriptor has been stored in a version that older nodes reject. Bookies, replica verification and re-replication treat
  * entries as opaque bytes. All limits and the rollover size count uncompressed bytes.
  *
- * <p><b>Protocol.</b> Clients use version 3 of BookKeeper's protocol. Version 2 copies less, but cannot carry probes, and
- * bookies of Headrace 0.3.0 would skip the {@code BookieIdentityCheck}. {@code AddRequestEncoder} and
+ * <p><b>Protocol.</b> Clients use version 3 of BookKeeper's protocol. Version 2 copies less, but lacks features that
+ * nodes rely on, such as probes. {@code AddRequestEncoder} and
  * {@code AddRequestDecoder} remove the copies from version 3 instead.
  *
  * <p><b>Reading.</b> Frames evicted from the partition's memory are read back in batches of 1 MiB, or 5 MiB when they

@@ -150,8 +150,7 @@ final class BookieSettings {
     private static void configureThreads(ServerConfiguration conf, int threads) {
         conf.setServerNumIOThreads(threads);
         // The I/O threads add entries themselves, as AddRequestDecoder requires. That saves a thread switch per entry,
-        // and a
-        // slow disk pauses reading instead of filling a queue that has no limit in bytes.
+        // and a slow disk pauses reading instead of filling a queue that has no limit in bytes.
         conf.setNumAddWorkerThreads(0);
         conf.setNumReadWorkerThreads(threads);
         conf.setNumHighPriorityWorkerThreads(threads);

@@ -150,6 +150,7 @@ final class BookiePlacementTest {
                     "test",
                     logs.loop(),
                     options.withSessionTimeout(leaseMillis),
+                    new LogCompression(),
                     store.nodes(),
                     store.ledgers(),
                     store.space(),

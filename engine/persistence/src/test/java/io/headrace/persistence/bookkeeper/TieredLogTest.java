@@ -148,7 +148,8 @@ class TieredLogTest {
                         logs.loop()::execute,
                         command -> logs.loop().execute(() -> partition().submit(command, ignoreReply)),
                         new TierOptions(4 << 20, 1, 512L << 20, TierLimits.DEFAULT),
-                        TierBudgets.ofBlockCache(16 << 20), () -> true,
+                        TierBudgets.ofBlockCache(16 << 20),
+                        () -> true,
                         newStatus -> status = newStatus));
         return new Partition<>(
                 logs.partition(),

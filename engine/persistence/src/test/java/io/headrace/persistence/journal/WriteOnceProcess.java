@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
-import io.headrace.tiering.StorageOptions;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.Done;
 import io.headrace.tiering.LogRanges;
+import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.retained.RetainedFileManager;
 import io.headrace.tiering.retained.RetainedFileOptions;
@@ -53,7 +53,9 @@ final class WriteOnceProcess implements AutoCloseable {
                 new JournalOptions(root.resolve("journal"), FILE_BYTES, (long) budgetFiles * FILE_BYTES),
                 reason -> hasHalted.set(true));
         ChunkStorages.Opened opened = ChunkStorages.openShared(
-                root.resolve("tier2"), StorageOptions.DEFAULTS, DiskPacer.NONE,
+                root.resolve("tier2"),
+                StorageOptions.DEFAULTS,
+                DiskPacer.NONE,
                 journal.sharing(),
                 new RetainedFileOptions(
                         1_024, 256, 0, Long.MAX_VALUE, () -> new Space(isShortOfSpace, Long.MAX_VALUE)));

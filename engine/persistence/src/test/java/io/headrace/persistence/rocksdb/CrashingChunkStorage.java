@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.rocksdb;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -115,7 +115,8 @@ final class CrashingChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         run(bytes, put, callback -> storage.put(chunk, bytes, labels, executor, callback));
     }
 
@@ -136,8 +137,8 @@ final class CrashingChunkStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-throw new UnsupportedOperationException("only a rebuild reads labels");
-}
+        throw new UnsupportedOperationException("only a rebuild reads labels");
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -165,7 +166,12 @@ throw new UnsupportedOperationException("only a rebuild reads labels");
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         throw new UnsupportedOperationException("checkpoints are not merged");
     }
 

@@ -1,18 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.segments.ChunkId;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.log.Epochs;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ChunkCatalog;
+import io.headrace.engine.segments.ChunkId;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkInfo;
-import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -195,11 +194,11 @@ public final class ChunkGarbageCollector {
         String prefix = access.prefix();
         for (ChunkInfo info : page.chunks()) {
             ChunkId.parse(info.chunk().startsWith(prefix) ? info.chunk().substring(prefix.length()) : "")
-.filter(id -> Epochs.mayCollect(access.epoch(), id.epoch())).ifPresent(id -> candidates.put(info.chunk(), id));
+                    .filter(id -> Epochs.mayCollect(access.epoch(), id.epoch()))
+                    .ifPresent(id -> candidates.put(info.chunk(), id));
         }
         chunks.rows()
-                .requireLoaded(
-                        candidates.values().stream().map(ChunkId::number).toList());
+                .requireLoaded(candidates.values().stream().map(ChunkId::number).toList());
         listing = false;
         candidates.forEach((name, parsed) -> {
             if (!chunks.contains(parsed.number(), parsed.epoch())) {
@@ -212,8 +211,4 @@ public final class ChunkGarbageCollector {
             listIntervalMillis = Math.min(2 * listIntervalMillis, MAX_LIST_INTERVAL_MILLIS);
         }
     }
-
-
-
-
 }

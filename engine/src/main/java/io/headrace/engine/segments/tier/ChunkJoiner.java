@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.tiering.ChunkLabel;
-import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -12,9 +10,11 @@ import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.util.ArrayList;
@@ -309,7 +309,8 @@ final class ChunkJoiner {
         boolean isFirstAttempt = join.epoch() == access.epoch() && join.number() != lastAttemptedJoin;
         lastAttemptedJoin = join.number();
         access.merge(
-                join, labels(join, committedFrame),
+                join,
+                labels(join, committedFrame),
                 (length, turn) -> {
                     busy = false;
                     backoff.reset();
@@ -347,7 +348,8 @@ final class ChunkJoiner {
     private List<ChunkLabel> labels(ChunkJoin join, long committedFrame) {
         Segment segment = state.findCached(join.segment());
         return segment != null && state.chunks().hasLabels() && state.chunks().labelsFrame() <= committedFrame
-                ? SegmentLabelBuilder.forJoin(segment, join, committedFrame) : List.of();
+                ? SegmentLabelBuilder.forJoin(segment, join, committedFrame)
+                : List.of();
     }
 
     private void reportAbandoned(StorageException failure) {

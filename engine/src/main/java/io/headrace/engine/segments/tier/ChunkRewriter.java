@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -9,6 +8,7 @@ import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
@@ -163,7 +163,10 @@ final class ChunkRewriter {
         long target = access.nextNumber();
         access.copy(
                 target,
-                slices, state.chunks().hasLabels() ? SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame) : List.of(),
+                slices,
+                state.chunks().hasLabels()
+                        ? SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame)
+                        : List.of(),
                 (length, turn) -> schedule(later -> onCopied(source, target, Math.toIntExact(length), later), turn),
                 (failure, turn) -> {
                     new TierRecord.ChunkAbandoned(target, access.epoch()).logTo(turn);

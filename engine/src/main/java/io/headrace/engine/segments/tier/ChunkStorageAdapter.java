@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -11,6 +10,7 @@ import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
@@ -137,13 +137,15 @@ final class ChunkStorageAdapter {
     void write(
             ChunkWriter writer,
             ByteBuf data,
-            LogRanges origin, List<ChunkLabel> labels,
+            LogRanges origin,
+            List<ChunkLabel> labels,
             SuccessHandler<Long> onSuccess,
             FailureHandler onFailure) {
         writer.write(
                 writer.length(),
                 data,
-                origin, labels,
+                origin,
+                labels,
                 completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
@@ -151,11 +153,17 @@ final class ChunkStorageAdapter {
         writer.seal(completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
-    void put(long chunk, ByteBuf data, List<ChunkLabel> labels, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
+    void put(
+            long chunk,
+            ByteBuf data,
+            List<ChunkLabel> labels,
+            SuccessHandler<Done> onSuccess,
+            FailureHandler onFailure) {
         storage()
                 .put(
                         name(chunk, epoch),
-                        data, labels,
+                        data,
+                        labels,
                         tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
@@ -208,16 +216,25 @@ final class ChunkStorageAdapter {
         storage()
                 .merge(
                         name(target.number(), target.epoch()),
-                        slices, labels, tier.loop(),
+                        slices,
+                        labels,
+                        tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     /** Copies ranges of complete chunks to a new chunk of this owner. */
-    void copy(long target, List<ChunkSlice> slices, List<ChunkLabel> labels, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
+    void copy(
+            long target,
+            List<ChunkSlice> slices,
+            List<ChunkLabel> labels,
+            SuccessHandler<Long> onSuccess,
+            FailureHandler onFailure) {
         storage()
                 .merge(
                         name(target, epoch),
-                        slices, labels, tier.loop(),
+                        slices,
+                        labels,
+                        tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.tiering.LogRanges;
 import io.netty.buffer.ByteBuf;
@@ -26,14 +26,14 @@ final class FlushBatch {
 
     private final ByteBufAllocator allocator;
     private final LogRanges origin;
-private final SegmentLabelBuilder label;
+    private final SegmentLabelBuilder label;
     private final long from;
     private long to;
     private @Nullable ByteBuf bytes;
 
     /** @param from the segment offset at which the batch starts */
     FlushBatch(ByteBufAllocator allocator, String partition, Segment segment, long from) {
-this.label = new SegmentLabelBuilder(segment, from);
+        this.label = new SegmentLabelBuilder(segment, from);
         this.origin = new LogRanges(partition);
         this.allocator = allocator;
         this.from = from;
@@ -55,10 +55,10 @@ this.label = new SegmentLabelBuilder(segment, from);
     }
 
     SegmentLabelBuilder label() {
-return label;
-}
+        return label;
+    }
 
-long size() {
+    long size() {
         return to - from;
     }
 
@@ -79,14 +79,17 @@ long size() {
             Turn<SegmentCommand, SegmentReply> turn) {
         gatherer.reset();
         long settledLength = segment.settledLength(turn.committedFrame());
-int current = index;
+        int current = index;
         long currentFrame = -1;
         long frameBytes = 0;
         ByteBuf frame = null;
         for (; current < extents.count() && !extents.isInChunk(current) && !gatherer.isFull(); current++) {
             long number = extents.frame(current);
             long end = extents.end(current, segment.length());
-            if (number > turn.committedFrame() || end > settledLength || label.isFull() || (end - from > limit && end - extents.offset(current) < end - from)) {
+            if (number > turn.committedFrame()
+                    || end > settledLength
+                    || label.isFull()
+                    || (end - from > limit && end - extents.offset(current) < end - from)) {
                 break;
             }
             if (number != currentFrame) {
@@ -100,14 +103,14 @@ int current = index;
             }
             gatherer.add(frame, extents.position(current), length);
             origin.add(number, extents.position(current), length);
-label.addExtent(frame, extents.position(current), length, end);
+            label.addExtent(frame, extents.position(current), length, end);
         }
         if (!gatherer.isEmpty()) {
             if (gatherer.total() < MIN_SLICE_BYTES || shouldCopy(gatherer, frameBytes)) {
                 gatherer.forceCopy();
             }
             to += gatherer.total();
-label.extendTo(to, settledLength);
+            label.extendTo(to, settledLength);
             try {
                 append(gatherer.build());
             } catch (OutOfMemoryError e) {

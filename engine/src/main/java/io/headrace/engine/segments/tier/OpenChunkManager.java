@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import io.headrace.tiering.ChunkLabel;
-import java.util.List;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
@@ -12,12 +10,12 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkWriter;
-import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
-import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +40,7 @@ final class OpenChunkManager {
         private boolean recorded;
 
         private boolean sealsAfterWrite;
-private int labelBytes;
+        private int labelBytes;
 
         private OpenChunk(long number, ChunkWriter writer, long now) {
             this.number = number;
@@ -189,16 +187,21 @@ private int labelBytes;
     }
 
     private void append(FlushPipeline pipeline, OpenChunk chunk, FlushBatch batch) {
-int offset = (int) chunk.writer.length();
-List<ChunkLabel> labels = labels(batch, offset, chunk.labelBytes == 0);
-labels.forEach(label -> chunk.labelBytes += label.storedBytes());
-chunk.sealsAfterWrite |= chunk.labelBytes > ChunkLabel.MAX_BYTES_PER_CHUNK / 2;
-access.write(chunk.writer, batch.take(), batch.origin(), labels,
+        int offset = (int) chunk.writer.length();
+        List<ChunkLabel> labels = labels(batch, offset, chunk.labelBytes == 0);
+        labels.forEach(label -> chunk.labelBytes += label.storedBytes());
+        chunk.sealsAfterWrite |= chunk.labelBytes > ChunkLabel.MAX_BYTES_PER_CHUNK / 2;
+        access.write(
+                chunk.writer,
+                batch.take(),
+                batch.origin(),
+                labels,
                 (length, turn) -> {
                     chunk.lastWriteMillis = turn.now();
                     openPipelines.remove(pipeline);
                     openPipelines.add(pipeline);
-                    boolean isNeeded = isUsable(chunk) && recordFlush(pipeline, batch.from(), batch.to(), chunk.number, offset, turn);
+                    boolean isNeeded = isUsable(chunk)
+                            && recordFlush(pipeline, batch.from(), batch.to(), chunk.number, offset, turn);
                     chunk.recorded |= isNeeded;
                     if (!isNeeded
                             || chunk.sealsAfterWrite
@@ -223,7 +226,9 @@ access.write(chunk.writer, batch.take(), batch.origin(), labels,
     private void put(FlushPipeline pipeline, FlushBatch batch) {
         long number = access.nextNumber();
         access.put(
-                number, batch.take(), labels(batch, 0, true),
+                number,
+                batch.take(),
+                labels(batch, 0, true),
                 (done, turn) -> {
                     if (recordFlush(pipeline, batch.from(), batch.to(), number, 0, turn)) {
                         new TierRecord.ChunkSealed(number).logTo(turn);

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments.tier;
 
-import java.util.function.BooleanSupplier;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +27,5 @@ public record TierContext(
         Consumer<SegmentCommand> submitter,
         TierOptions options,
         TierBudgets budgets,
-BooleanSupplier mayEnableLabels,
+        BooleanSupplier mayEnableLabels,
         Consumer<TierStatus> status) {}

@@ -173,9 +173,9 @@ public final class TieringManager {
         }
         if (isOpen()) {
             if (!state.chunks().hasLabels() && tier.mayEnableLabels().getAsBoolean()) {
-new TierRecord.LabelsEnabled().logTo(turn);
-}
-writer.tick(turn);
+                new TierRecord.LabelsEnabled().logTo(turn);
+            }
+            writer.tick(turn);
             garbageCollector.tick(turn);
             joiner.tick(turn);
             rewriter.tick(turn);

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
-import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.Callback;
 import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkInfo;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.ChunkStorage;
@@ -118,7 +118,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
     }
 
     @Override
-    public void put(String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
+    public void put(
+            String chunk, ByteBuf bytes, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Done> put) {
         byte[] content = copyAndRelease(bytes);
         simulate("put", faults.metadata(), executor, put, () -> {
             StoredChunk stored = create(chunk);
@@ -160,8 +161,8 @@ public final class SimulatedChunkStorage implements ChunkStorage {
 
     @Override
     public void readLabels(String chunk, CallbackExecutor executor, Callback<List<ChunkLabel>> labels) {
-throw new UnsupportedOperationException("only a rebuild reads labels");
-}
+        throw new UnsupportedOperationException("only a rebuild reads labels");
+    }
 
     @Override
     public void length(String chunk, CallbackExecutor executor, Callback<Long> length) {
@@ -207,7 +208,12 @@ throw new UnsupportedOperationException("only a rebuild reads labels");
     }
 
     @Override
-    public void merge(String target, List<ChunkSlice> sources, List<ChunkLabel> labels, CallbackExecutor executor, Callback<Long> merged) {
+    public void merge(
+            String target,
+            List<ChunkSlice> sources,
+            List<ChunkLabel> labels,
+            CallbackExecutor executor,
+            Callback<Long> merged) {
         if (sources.stream().distinct().count() < sources.size()) {
             throw simulation.violation("merge into " + target + " has duplicate sources: " + sources);
         }
@@ -355,7 +361,8 @@ throw new UnsupportedOperationException("only a rebuild reads labels");
         }
 
         @Override
-        public void write(long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
+        public void write(
+                long offset, ByteBuf bytes, LogRanges origin, List<ChunkLabel> labels, Callback<Long> written) {
             if (logs != null) {
                 checkOrigin(logs, origin, bytes);
             }

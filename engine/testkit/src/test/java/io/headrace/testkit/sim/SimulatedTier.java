@@ -71,7 +71,8 @@ final class SimulatedTier {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
-                new TierContext("p0", storage, loop::execute, self, options, blocks, () -> true, latest -> status = latest),
+                new TierContext(
+                        "p0", storage, loop::execute, self, options, blocks, () -> true, latest -> status = latest),
                 MEMORY);
         return newest;
     }

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import java.util.Locale;
 import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -10,6 +9,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -53,7 +53,7 @@ final class TierCommand implements Callable<Integer> {
                             + " matches this CLI");
         }
         Double ratio = tier.getDouble("compressionRatio");
-String problem = tier.getString("problem", "");
+        String problem = tier.getString("problem", "");
         return row.with("address", tier.getString("address"))
                 .with("state", tier.getString("state"))
                 .withBytes("logBytes", tier.getLong("logBytes"))
@@ -65,7 +65,7 @@ String problem = tier.getString("problem", "");
                 .withBytes("retainedBytes", tier.getLong("retainedBytes"))
                 .withBytes("obsoleteBytes", tier.getLong("obsoleteBytes"))
                 .with("compressionRatio", ratio, ratio == null ? "-" : String.format(Locale.ROOT, "%.1f:1", ratio))
-.with("problem", problem, problem.isEmpty() ? "none" : problem);
+                .with("problem", problem, problem.isEmpty() ? "none" : problem);
     }
 
     private static String yesNo(boolean value) {

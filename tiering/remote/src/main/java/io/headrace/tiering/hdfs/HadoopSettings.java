@@ -24,8 +24,7 @@ final class HadoopSettings {
             Map.entry("ipc.client.rpc-timeout.ms", "30000"),
             // By default, retries of an unreadable block take up to 27 s, nearly the whole deadline of the read.
             Map.entry("dfs.client.retry.window.base", "300"),
-            // Each packet is handed between threads and acknowledged. These hold the same 5 MiB as the default 80 of 64
-            // KiB.
+            // Each packet is handed between threads and acknowledged. Together they hold the default 5 MiB.
             Map.entry("dfs.client-write-packet-size", String.valueOf(256 << 10)),
             Map.entry("dfs.client.write.max-packets-in-flight", "20"),
             // Locate all blocks on opening. Later lookups go by path, and could find another file's blocks.

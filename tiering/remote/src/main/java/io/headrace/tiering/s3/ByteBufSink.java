@@ -32,8 +32,6 @@ final class ByteBufSink implements AsyncResponseTransformer<GetObjectResponse, G
         this.start = into.writerIndex();
     }
 
-
-
     @Override
     public synchronized void close() {
         closed = true;

@@ -114,7 +114,9 @@ final class S3ChunkStorage extends BlockingChunkStorage {
             GetObjectResponse response = requests.await(client.getObject(
                     request -> request.bucket(location.bucket()).key(key(chunk)).range("bytes=" + range), sink));
             String returned = response.contentRange();
-            return returned == null ? response.contentLength() : Long.parseLong(returned.substring(returned.indexOf('/') + 1));
+            return returned == null
+                    ? response.contentLength()
+                    : Long.parseLong(returned.substring(returned.indexOf('/') + 1));
         } catch (S3RequestException e) {
             if (e.status() == S3RequestException.RANGE_NOT_SATISFIABLE) {
                 return 0;
