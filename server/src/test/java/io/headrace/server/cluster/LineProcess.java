@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 
 /** A helper process that reads commands from standard input and responds on standard output, line by line. */
 public final class LineProcess implements AutoCloseable {
+    private static final int DUMP_SECONDS = 5;
+
     private final Process process;
     private final Path log;
     private final BlockingQueue<Optional<String>> lines = new LinkedBlockingQueue<>();
@@ -66,10 +68,22 @@ public final class LineProcess implements AutoCloseable {
 
     String nextLine() throws InterruptedException {
         Optional<String> line = lines.poll(HANG_SECONDS, TimeUnit.SECONDS);
+        if (line == null) {
+            logThreadDump();
+        }
         if (line == null || line.isEmpty()) {
             throw new AssertionError("the process has exited or does not respond; see " + log);
         }
         return line.get();
+    }
+
+    /** A JVM responds to SIGQUIT with a thread dump on its standard output. */
+    private void logThreadDump() throws InterruptedException {
+        signal("QUIT");
+        Optional<String> line = lines.poll(DUMP_SECONDS, TimeUnit.SECONDS);
+        for (; line != null && line.isPresent(); line = lines.poll(DUMP_SECONDS, TimeUnit.SECONDS)) {
+            System.err.println(line.get());
+        }
     }
 
     void signal(String name) {
