@@ -53,6 +53,19 @@ class ScaleWorkflowTest {
     }
 
     @Test
+    void reportsLayoutChangeAfterCreationAndScaling() {
+        StreamsHarness rig = withStream(2);
+        assertThat(rig.machine.pollLayoutChange()).isTrue();
+        rig.advanceTime(5_000);
+        assertThat(rig.machine.pollLayoutChange()).isFalse();
+
+        rig.execute(SPLIT);
+        rig.runUntilIdle();
+
+        assertThat(rig.machine.pollLayoutChange()).isTrue();
+    }
+
+    @Test
     void returnsEpochsActiveInTimeRange() {
         StreamsHarness rig = withStream(2);
         long created = epochs(rig, 0, Long.MAX_VALUE).get(0).createdMillis();
