@@ -70,9 +70,10 @@ final class MonthDriver implements AutoCloseable {
         subscriber = fleet.groupReader(SUBSCRIBER, Retention.BY_CHECKPOINT, consumed.stream);
         consumed.stream.model.onSubscribed();
         Collections.shuffle(workloads, random);
-        fleet.addPravegaAndHttpClients(workloads.get(0));
+        fleet.addPravegaReaderAndHttpProducer(workloads.get(0));
         fleet.addEventBusClients(workloads.get(1));
         fleet.addReactiveGroupAndProducer(workloads.get(2));
+        fleet.addPravegaWriter(workloads.get(2));
         fleet.addDormantClients(workloads.get(0));
         // Neither its segments nor its events are deleted during the test, so nothing else removes their bookkeeping.
         StreamWorkload longLived = addStream(

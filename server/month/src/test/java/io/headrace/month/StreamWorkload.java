@@ -29,6 +29,7 @@ final class StreamWorkload {
 
     final StreamAuditor stream;
     final TransactionalWriter transactions;
+    boolean preparesTransactions = true;
 
     /** Readers that stay connected or paused for hours or days. */
     final List<CheckedReader> readers = new ArrayList<>();
@@ -135,7 +136,7 @@ final class StreamWorkload {
 
     /** Sometimes commits the transaction of an earlier day, and prepares another. */
     void rollPreparedTransaction() {
-        if (rushes != QUIET && random.nextBoolean()) {
+        if (preparesTransactions && rushes != QUIET && random.nextBoolean()) {
             Instant time = clock.instant();
             stream.model.onStored(transactions.commitPrepared(), time);
             transactions.prepare(stream.model.nextEvents(IntStream.of(PREPARED_KEY, PREPARED_KEY)));
