@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -73,6 +72,8 @@ public final class SegmentsRepair {
     public String attachStorage(String partition, String identity, LongSupplier tag) {
         if (state.chunks().storage().isEmpty()) {
             state.repair(new TierRecord.Storage(tag.getAsLong(), identity));
+            // The next owner would mistake chunks that precede this record for an unsupported format.
+            state.repair(new TierRecord.ChecksumsEnabled(1));
         }
         return state.chunks().directory(partition);
     }
@@ -211,7 +212,7 @@ public final class SegmentsRepair {
                     label.firstBoundary() < length ? label.firstBoundary() : 0,
                     label.firstSecond(),
                     label.lastSecond());
-            segment.lastModifiedMillis = TimeUnit.SECONDS.toMillis(label.lastSecond());
+            segment.lastModifiedMillis = 1000 * label.lastSecond();
             label.producers().forEach((writer, number) -> producers.merge(writer, number, Math::max));
         }
         appendLoss(segment, length);
@@ -263,6 +264,12 @@ public final class SegmentsRepair {
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, from));
             setAttribute(segment, mark, from);
         }
+    }
+
+    /** Returns whether a segment exists and has no known loss. */
+    public boolean isIntact(String name) {
+        Segment segment = state.find(name);
+        return segment != null && !state.damage().affects(segment.id);
     }
 
     /** Reports a segment's remaining losses as findings, and returns its result. */

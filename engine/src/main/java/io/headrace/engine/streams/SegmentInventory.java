@@ -9,6 +9,7 @@ import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.WatermarkEntry;
 import java.util.ArrayDeque;
@@ -20,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -54,12 +57,38 @@ public final class SegmentInventory {
         if (stream.mark != null) {
             marks.put(stream.name().mark(), stream.mark);
         }
-        for (Row.TransactionRow transaction : stream.transactions.values()) {
-            for (SegmentRange segment : stream.graph.epoch(transaction.epoch()).segments()) {
-                otherSegments.add(SegmentNames.transactionSegment(
-                        stream.name(), SegmentName.numberOf(segment.id()), transaction.epoch(), transaction.id()));
+        stream.transactions.values().forEach(transaction -> otherSegments.addAll(segmentsOf(stream, transaction)));
+    }
+
+    private static List<String> segmentsOf(StreamData stream, Row.TransactionRow transaction) {
+        return stream.graph.epoch(transaction.epoch()).segments().stream()
+                .map(segment -> SegmentNames.transactionSegment(
+                        stream.name(), SegmentName.numberOf(segment.id()), transaction.epoch(), transaction.id()))
+                .toList();
+    }
+
+    /**
+     * Aborts the open transactions that may lack events, so that they cannot commit partially. Nothing is logged: the
+     * caller stores the result as a checkpoint, and the next owner deletes their segments.
+     *
+     * @param mayLackEvents tests a transaction's segment, given whether the transaction is prepared
+     * @return the stream of each aborted transaction, by ID
+     */
+    public Map<UUID, StreamName> abortIncompleteTransactions(BiPredicate<String, Boolean> mayLackEvents) {
+        Map<UUID, StreamName> aborted = new TreeMap<>();
+        for (ScopeData scope : state.scopes.values()) {
+            for (StreamData stream : scope.streams.values()) {
+                for (Row.TransactionRow row : List.copyOf(stream.transactions.values())) {
+                    if (row.state() == StreamReply.TransactionState.OPEN
+                            && segmentsOf(stream, row).stream()
+                                    .anyMatch(segment -> mayLackEvents.test(segment, row.preparation() != null))) {
+                        state.put(row.aborting());
+                        aborted.put(row.id(), stream.name());
+                    }
+                }
             }
         }
+        return aborted;
     }
 
     /** Returns the name of each reader group's state segment, by {@code scope/group}. */

@@ -49,6 +49,9 @@ final class RebuildPlan implements AutoCloseable {
     private final List<SegmentsRebuild> segments = new ArrayList<>();
     private final RebuildReport report = new RebuildReport();
 
+    /** The streams partitions in which transactions were aborted. */
+    private final Set<String> withAborts = new HashSet<>();
+
     /** The top-level directories of the storage, or null until they are needed. */
     private @Nullable Set<String> directories;
 
@@ -89,6 +92,7 @@ final class RebuildPlan implements AutoCloseable {
             boolean metadataRebuilt = rebuilt.contains(streamsNames.get(i));
             inventories.get(i).forEachExpected(expected -> ownerOf(expected.name())
                     .reconcile(expected, metadataRebuilt));
+            abortIncompleteTransactions(i);
         }
         for (SegmentInventory inventory : inventories) {
             inventory.readerGroups().forEach((group, segment) -> report.addGroup(group, repairGroup(segment)));
@@ -111,6 +115,17 @@ final class RebuildPlan implements AutoCloseable {
                             ? ""
                             : ". Check the bookies and --bookies; if this log is lost too, add --partition " + name));
         }
+    }
+
+    private void abortIncompleteTransactions(int index) {
+        inventories
+                .get(index)
+                .abortIncompleteTransactions(
+                        (segment, isPrepared) -> ownerOf(segment).mayLackEvents(segment, isPrepared))
+                .forEach((id, stream) -> {
+                    withAborts.add(streamsNames.get(index));
+                    report.addFinding(stream.toString(), "transaction " + id + " is aborted: it may lack events");
+                });
     }
 
     private SegmentsRebuild ownerOf(String segment) {
@@ -163,7 +178,9 @@ final class RebuildPlan implements AutoCloseable {
     void commit(LogReplacer replacer) throws InterruptedException {
         boolean metadataRebuilt = streamsNames.stream().anyMatch(rebuilt::contains);
         for (String name : NodePartitions.names(facts)) {
-            if (rebuilt.contains(name) || (metadataRebuilt && !streamsNames.contains(name))) {
+            if (rebuilt.contains(name)
+                    || withAborts.contains(name)
+                    || (metadataRebuilt && !streamsNames.contains(name))) {
                 Objects.requireNonNull(partitions.get(name)).commit(replacer);
             }
         }

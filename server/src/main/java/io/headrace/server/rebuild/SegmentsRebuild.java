@@ -112,6 +112,11 @@ final class SegmentsRebuild implements ChunkInventory.PieceSource {
         }
     }
 
+    /** Unless a transaction is prepared, it can have received events that nothing shows. */
+    boolean mayLackEvents(String transactionSegment, boolean isPrepared) {
+        return isRebuilt && !(isPrepared && partition.call(() -> repair.isIntact(transactionSegment)));
+    }
+
     void reserveOffsets(String segment, long position) {
         if (isRebuilt) {
             partition.run(() -> repair.reserveOffsets(segment, position));

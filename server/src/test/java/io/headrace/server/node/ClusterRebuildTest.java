@@ -2,19 +2,25 @@
 package io.headrace.server.node;
 
 import static io.headrace.server.node.InProcessCluster.events;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.headrace.client.Transaction;
+import io.headrace.client.WriterOptions;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -174,10 +180,13 @@ final class ClusterRebuildTest {
         assertThat(cluster.isInChunk("event-915")).isTrue();
     }
 
+    private HeadraceClient connect() {
+        return HeadraceClient.connect(URI.create("tcp://" + cluster.firstNode().controller()));
+    }
+
     /** Processes events in the group until the given one, and returns them. */
     private String consumeThrough(int last) {
-        try (HeadraceClient client =
-                HeadraceClient.connect(URI.create("tcp://" + cluster.firstNode().controller()))) {
+        try (HeadraceClient client = connect()) {
             return client.readerGroups("shop")
                     .group("billing")
                     .reader("r", Serializers.utf8())
@@ -209,6 +218,30 @@ final class ClusterRebuildTest {
         cluster.write("shop/orders", 2_000, 2_010);
         assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 2_010));
         assertThat(consumeThrough(2_009)).isEqualTo(events(100, 2_010));
+        cluster.expect(0, "verify");
+    }
+
+    @Test
+    void abortsOpenTransactionThatLostEvents() throws Exception {
+        StreamName orders = new StreamName("shop", "orders");
+        UUID id;
+        try (HeadraceClient client = connect()) {
+            Transaction<String> open = client.writer(
+                            orders, Serializers.utf8(), WriterOptions.defaults().withLease(Duration.ofMinutes(10)))
+                    .begin()
+                    .blockingGet();
+            open.write("key", "lost").ignoreElement().andThen(open.release()).blockingAwait();
+            id = open.id();
+        }
+        loseLogs(SEGMENTS, restartAndCopyCheckpoints());
+
+        assertThat(cluster.expect(0, rebuild + " --apply --partition " + SEGMENTS))
+                .contains(id + " is aborted");
+
+        cluster.startNode();
+        eventually("the transaction is removed", () -> !cluster.expect(0, "transaction list shop/orders --open")
+                .contains(id.toString()));
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 100));
         cluster.expect(0, "verify");
     }
 
