@@ -180,6 +180,7 @@ final class KeyValueTableTest extends ClientTest {
         assertThatThrownBy(() -> Single.merge(IntStream.range(0, 100)
                                 .mapToObj(i -> table.put("key100", value))
                                 .toList())
+                        .repeat() // the server may keep up with a burst
                         .blockingSubscribe())
                 .isInstanceOf(OverloadedException.class);
         table.put("key100", "small").ignoreElement().blockingAwait();
