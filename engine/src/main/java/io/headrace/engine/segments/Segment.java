@@ -35,6 +35,10 @@ public final class Segment {
     long startOffset;
     public long length;
     long lastModifiedMillis;
+
+    /** The time from which the next write is reported to the stream. Not persisted. */
+    long nextWriteReportMillis;
+
     long eventCount;
 
     /** Total size of the segment's log extents in bytes. */

@@ -190,6 +190,9 @@ public sealed interface SegmentCommand {
 
     record Seal(String segment) implements SegmentCommand {}
 
+    /** Seals a segment only if it has the given length. Reply: {@link SegmentReply.Info}, with the resulting state. */
+    record SealAtLength(String segment, long length) implements SegmentCommand {}
+
     record Truncate(String segment, long offset) implements SegmentCommand {}
 
     record Delete(String segment) implements SegmentCommand {}

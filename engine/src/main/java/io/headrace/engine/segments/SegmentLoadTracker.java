@@ -1,11 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.partition.Turn;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures and reports the load of segments that have a scaling policy. Measurements are volatile and restart when the
@@ -35,6 +38,8 @@ final class SegmentLoadTracker {
 
     private boolean inheritedReported;
     private long ownedSinceMillis;
+    private long writeReportMillis;
+    private @Nullable Consumer<String> writeListener;
 
     SegmentLoadTracker(LoadOptions options, SegmentLoadListener listener) {
         this.options = options;
@@ -85,7 +90,26 @@ final class SegmentLoadTracker {
         }
     }
 
+    /** See {@link SegmentsMachine#setWriteListener}. */
+    void setWriteListener(long intervalMillis, Consumer<String> newListener) {
+        writeReportMillis = intervalMillis;
+        writeListener = newListener;
+    }
+
+    private void reportWrite(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
+        Consumer<String> receiver = writeListener;
+        if (receiver == null || turn.now() < segment.nextWriteReportMillis) {
+            return;
+        }
+        segment.nextWriteReportMillis = turn.now() + writeReportMillis;
+        String name = segment.name;
+        if (!segment.isTransient && !SegmentName.isTransactionSegment(name)) {
+            turn.afterCommit(() -> receiver.accept(name));
+        }
+    }
+
     void recordAppend(Segment segment, int bytes, int events, Turn<SegmentCommand, SegmentReply> turn) {
+        reportWrite(segment, turn);
         if (!isMeasured(segment)) {
             return;
         }
@@ -107,6 +131,7 @@ final class SegmentLoadTracker {
      */
     void recordMerge(Segment target, Segment source, Turn<SegmentCommand, SegmentReply> turn) {
         removeMeter(source);
+        reportWrite(target, turn);
         if (!isMeasured(target)) {
             return;
         }

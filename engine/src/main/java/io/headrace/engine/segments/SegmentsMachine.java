@@ -19,6 +19,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,6 +108,14 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 && onTable.command() instanceof TableCommand.Change;
     }
 
+    /**
+     * Reports the name of each segment that grows: at its first write, and then at the first write after each interval.
+     * The listener is called like a {@link SegmentLoadListener}.
+     */
+    public void setWriteListener(long intervalMillis, Consumer<String> listener) {
+        loads.setWriteListener(intervalMillis, listener);
+    }
+
     private void registerHandlers() {
         commands.put(SegmentCommand.Create.class, this::create);
         commands.put(
@@ -147,7 +156,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 (segment, get) -> new SegmentReply.Attribute(segment.attribute(get.attribute())));
         registerQuery(SegmentCommand.ListProducerAttributes.class, Kind.BYTES, SegmentQueries::producerAttributes);
         registerMutation(SegmentCommand.UpdateAttribute.class, Kind.ANY, SegmentsMachine::updateAttribute);
-        registerMutation(SegmentCommand.Seal.class, Kind.ANY, this::seal);
+        registerMutation(SegmentCommand.Seal.class, Kind.ANY, (segment, seal, replyTo, turn) -> {
+            seal(segment, turn);
+            turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+        });
+        register(SegmentCommand.SealAtLength.class, Kind.BYTES, this::sealAtLength);
         register(SegmentCommand.Delete.class, Kind.ANY, (segment, delete, replyTo, turn) -> {
             delete(segment, turn);
             turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
@@ -334,15 +347,21 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 || command instanceof SegmentCommand.UpdatePolicy;
     }
 
-    private void seal(
-            Segment segment,
-            SegmentCommand.Seal command,
-            ReplyTo<? super SegmentReply> replyTo,
-            Turn<SegmentCommand, SegmentReply> turn) {
+    private void seal(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.Seal(segment.id, turn.now()).logTo(turn);
         loads.removeMeter(segment);
         reads.wake(segment, turn);
-        turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+    }
+
+    private void sealAtLength(
+            Segment segment,
+            SegmentCommand.SealAtLength command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        if (!segment.sealed && segment.length == command.length()) {
+            seal(segment, turn);
+        }
+        turn.reply(replyTo, SegmentQueries.info(segment));
     }
 
     private void updatePolicy(

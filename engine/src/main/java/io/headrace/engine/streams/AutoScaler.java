@@ -104,6 +104,8 @@ final class AutoScaler {
         if (replacesSegments && !canScale(stream, c)) {
             loadState.waiting.add(segmentId);
             if (decision instanceof Merge) {
+                // The stream may be evicted before the merge can start.
+                c.checks().requestSoon(stream, c);
                 Decision marked = ScaleRule.markCold(ScaleRule.View.of(stream), segmentId, load, limits, c.now());
                 applyDecision(stream, verdict(stream, segmentId, load, marked, c), c);
             }
@@ -180,11 +182,28 @@ final class AutoScaler {
                         SegmentLoad.idle(policy.storeType(), limits.windows().longestMillis(), c.now());
                 StreamLoadState loadState = loadStates.computeIfAbsent(stream.name(), name -> new StreamLoadState());
                 loadState.enterEpoch(stream.current());
-                loadState.latest.put(
-                        cold.segmentId(), verdict(stream, cold.segmentId(), load, new None(Reason.BUSY), c));
-                loadState.waiting.add(cold.segmentId());
+                ScalingVerdict postponed = verdict(stream, cold.segmentId(), load, new None(Reason.BUSY), c);
+                if (loadState.latest.putIfAbsent(cold.segmentId(), postponed) == null) {
+                    loadState.waiting.add(cold.segmentId());
+                }
             }
         }
+    }
+
+    /** Retries the merges of a stream that is due, including those that were postponed before it was evicted. */
+    void check(StreamData stream, StreamsContext c) {
+        if (stream.cold.isEmpty()) {
+            return;
+        }
+        recovered(stream, c);
+        proceed(stream, c);
+        if (!canScale(stream, c)) {
+            c.checks().requestSoon(stream, c);
+        }
+    }
+
+    void onEvicted(StreamName stream) {
+        loadStates.remove(stream);
     }
 
     /**
@@ -197,7 +216,7 @@ final class AutoScaler {
             if (next == null) {
                 return;
             }
-            StreamData stream = c.state().stream(next);
+            StreamData stream = c.state().cachedStream(next);
             if (stream == null) {
                 loadStates.remove(next);
             } else {

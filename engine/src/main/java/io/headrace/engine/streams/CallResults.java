@@ -3,13 +3,19 @@ package io.headrace.engine.streams;
 
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The completed calls of a workflow step and their replies. */
-record CallResults(List<Call> calls, List<@Nullable SegmentReply> replies) {
+/**
+ * The completed calls of a workflow step and their replies.
+ *
+ * @param replies the reply to each call, or null if it went to a {@code streams} partition
+ * @param streamReplies the replies of {@code streams} partitions, in arrival order
+ */
+record CallResults(List<Call> calls, List<@Nullable SegmentReply> replies, List<StreamReply> streamReplies) {
 
     /** Returns the queried segment lengths by segment name, omitting segments that do not exist. */
     SortedMap<String, Long> lengths() {
@@ -22,5 +28,13 @@ record CallResults(List<Call> calls, List<@Nullable SegmentReply> replies) {
             }
         }
         return lengths;
+    }
+
+    /** Returns the latest modification time of the queried segments, or 0 if none exists. */
+    long lastModifiedMillis() {
+        return replies.stream()
+                .mapToLong(reply -> reply instanceof SegmentReply.Info info ? info.lastModifiedMillis() : 0)
+                .max()
+                .orElse(0);
     }
 }

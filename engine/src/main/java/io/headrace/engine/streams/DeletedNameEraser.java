@@ -6,6 +6,7 @@ import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiFunction;
 
 /** Executes {@link InternalCommand.EraseDeletedNames}: removes the rows that outlive a stream or table and name it. */
@@ -17,7 +18,8 @@ final class DeletedNameEraser {
     static void erase(
             InternalCommand.EraseDeletedNames command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         StreamsState state = c.state();
-        List<Row.CompletedRow> outcomes = state.completed.ofStreams(name -> state.stream(name) == null, ROWS_PER_TURN);
+        Set<StreamName> deleted = state.streamRows.missing(state.completed.streams());
+        List<Row.CompletedRow> outcomes = state.completed.ofStreams(deleted::contains, ROWS_PER_TURN);
         outcomes.forEach(c::remove);
         int erased = outcomes.size()
                 + moveToBuckets(state.retired, Row.RetiredRow::new, c)

@@ -5,13 +5,14 @@ import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
 import io.headrace.engine.streams.api.StreamsBudgets;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the heap usage of the state, which is held entirely in memory. The limit applies to all of a node's
- * partitions together. At 80% of the limit, new resources
+ * Limits the heap usage of the state that cannot be evicted, which excludes idle streams. The limit applies to all of a
+ * node's partitions together. At 80% of the limit, new resources
  * are rejected; at the limit, existing resources cannot grow. Commands that free memory are always executed, and work
  * in progress is completed.
  */
@@ -21,7 +22,7 @@ final class HeapQuota {
     private static final double HISTORY_LIMIT = 0.7;
     private static final double AUTO_SCALING_LIMIT = 0.95;
 
-    private final StateSizeEstimator size;
+    private final LongSupplier stateBytes;
     private final int partition;
     private final NodeBudget budget;
     private final NodeBudget.Share stateShare;
@@ -30,8 +31,8 @@ final class HeapQuota {
     private final long growthLimit;
     private long nextWarning;
 
-    HeapQuota(StateSizeEstimator size, int partition, StreamsBudgets budgets) {
-        this.size = size;
+    HeapQuota(LongSupplier stateBytes, int partition, StreamsBudgets budgets) {
+        this.stateBytes = stateBytes;
         this.partition = partition;
         this.budget = budgets.state();
         this.stateShare = budget.newShare();
@@ -42,7 +43,7 @@ final class HeapQuota {
 
     /** Makes this partition's usage visible to the node's other partitions. */
     void report(long outcomeBytes) {
-        stateShare.setUsed(size.bytes());
+        stateShare.setUsed(stateBytes.getAsLong());
         outcomeShare.setUsed(outcomeBytes);
     }
 
@@ -52,7 +53,7 @@ final class HeapQuota {
     }
 
     private long usedBytes() {
-        stateShare.setUsed(size.bytes());
+        stateShare.setUsed(stateBytes.getAsLong());
         return budget.used();
     }
 
@@ -81,14 +82,17 @@ final class HeapQuota {
      * size is always allowed.
      */
     boolean allows(Row next, @Nullable Row previous) {
-        return allowsGrowth() || (previous != null && size.estimate(next) <= size.estimate(previous));
+        return allowsGrowth()
+                || (previous != null && StateSizeEstimator.estimate(next) <= StateSizeEstimator.estimate(previous));
     }
 
     /** Creates the reply for a rejected command, and logs a warning at most once per hour. */
     Failed rejection(long now) {
-        String message = "metadata heap quota exceeded: streams, reader groups, tables and transactions use "
-                + mib(usedBytes()) + " (creation limit " + mib(creationLimit) + ", growth limit " + mib(growthLimit)
-                + "); delete unused resources or increase the server's heap size";
+        String message =
+                "metadata heap quota exceeded: reader groups, tables, transactions and busy or very large streams use "
+                        + mib(usedBytes()) + " (creation limit " + mib(creationLimit) + ", growth limit "
+                        + mib(growthLimit)
+                        + "); delete unused resources or increase the server's heap size";
         if (now >= nextWarning) {
             nextWarning = now + WARNING_INTERVAL_MILLIS;
             LOG.warn("Partition streams-{} is rejecting requests: {}", partition, message);

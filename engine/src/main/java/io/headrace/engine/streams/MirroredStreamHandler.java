@@ -186,8 +186,7 @@ final class MirroredStreamHandler implements Workflow {
                     "invalid configuration for stream " + name + ": a setting is out of range");
             return;
         }
-        if (!c.quota().allowsCreation()) {
-            c.failQuotaExceeded(replyTo);
+        if (!StreamCreation.checkLimits(scope, name, replyTo, c)) {
             return;
         }
         List<Epoch> history;

@@ -165,7 +165,7 @@ final class ReaderGroupLifecycle implements Workflow {
     }
 
     private static boolean isMirrored(String scope, String group, StreamsContext c) {
-        StreamData state = c.state().stream(StreamName.ofReaderGroup(scope, group));
+        StreamData state = c.state().cachedStream(StreamName.ofReaderGroup(scope, group));
         return state != null && !state.isLocallyManaged();
     }
 

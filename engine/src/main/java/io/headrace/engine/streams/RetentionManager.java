@@ -1,14 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.RetentionCutSelector.SubscriberBound;
 import io.headrace.engine.streams.RetentionCutSelector.Tail;
 import io.headrace.engine.streams.Row.SampleRow;
 import io.headrace.engine.streams.Work.Subject;
+import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.epochs.LowerBound;
 import io.headrace.engine.streams.epochs.StreamCuts;
@@ -17,49 +20,51 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.stream.LongStream;
 
 /**
  * Enforces retention policies. Once per period, fetches the segment lengths of each stream with a policy, stores them
  * as a sample, and truncates at an older sample or at the position that all subscribers have reached. Truncation is
- * postponed while the stream is busy. Only truncation is durable work: sampling that is interrupted by a failover is
- * repeated in the next period.
+ * postponed while the stream is busy. Only truncation is durable work.
+ *
+ * <p>A stream without a write for a whole period is next checked when a sample expires. Its segments report new writes.
  */
 final class RetentionManager implements Workflow {
-    /** Maximum number of streams for which one turn starts sampling. */
-    private static final int STREAMS_PER_TURN = 16;
 
-    /** Maximum number of streams sampled concurrently. */
-    private static final int MAX_RUNNING = 32;
-
-    private final ScheduleCursor cursor;
+    private final long periodMillis;
 
     /** Busy streams that are due for truncation, with their last sampled tails. */
     private final Map<StreamName, Tail> waiting = new HashMap<>();
 
-    private int running;
-
     RetentionManager(StreamsOptions options) {
-        cursor = new ScheduleCursor(options.retentionMillis());
+        periodMillis = options.retentionMillis();
     }
 
-    void tick(StreamsContext c) {
-        for (int i = 0; i < STREAMS_PER_TURN && running < MAX_RUNNING; i++) {
-            StreamName due = cursor.next(c.state().retentionSchedule, c.now());
-            if (due == null) {
-                return;
-            }
-            Subject subject = new Subject.OfSample(due);
-            StreamData stream = c.state().stream(due);
-            if (stream != null && hasRetention(stream) && !c.isRunning(subject)) {
-                running++;
-                c.start(subject);
-            }
+    /** Samples a stream that is due, and then completes its check. */
+    void check(StreamName name, StreamsContext c) {
+        c.start(new Subject.OfSample(name));
+    }
+
+    /** Resumes the periodic checks of a stream after a change that may affect its retention. */
+    static void onChanged(StreamName name, StreamsContext c) {
+        StreamData stream = c.state().stream(name);
+        if (stream != null && hasRetention(stream)) {
+            c.checks().requestSoon(stream, c);
         }
+    }
+
+    static void onWriteReport(
+            InternalCommand.ReportWrite report, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        onChanged(report.stream(), c);
+        // The reply exposes no stream state, so skip the log confirmation, which would cost a frame.
+        c.turn().reply(replyTo, StreamReply.Accepted.INSTANCE);
     }
 
     /** Returns whether retention may run on the stream. The policy also applies to sealed streams. */
     private static boolean hasRetention(StreamData stream) {
-        return stream.isLocallyManaged() && (stream.isOpen() || stream.isSealed());
+        return stream.configuration.retention() != null
+                && stream.isLocallyManaged()
+                && (stream.isOpen() || stream.isSealed());
     }
 
     @Override
@@ -74,19 +79,42 @@ final class RetentionManager implements Workflow {
 
     @Override
     public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
-        running--;
-        StreamData stream = c.state().stream(((Subject.OfSample) subject).stream());
-        if (stream == null || stream.configuration.retention() == null) {
-            return;
+        StreamName name = ((Subject.OfSample) subject).stream();
+        StreamData stream = c.state().stream(name);
+        if (stream != null && stream.configuration.retention() != null) {
+            apply(stream, stream.configuration.retention(), results, c);
         }
+        c.checks().complete(name, c);
+    }
+
+    private void apply(StreamData stream, RetentionPolicy policy, CallResults results, StreamsContext c) {
         SortedMap<Long, Long> lengths = WorkflowCalls.lengths(stream.name(), ids(stream), results);
-        if (lengths.size() == stream.current().segments().size()) {
+        boolean isComplete = lengths.size() == stream.current().segments().size();
+        if (isComplete) {
             prune(stream, c);
-            StreamCut end = new StreamCut(lengths);
-            waiting.put(stream.name(), sample(stream, end, c));
-            thinOut(stream, stream.configuration.retention(), c);
+            waiting.put(stream.name(), sample(stream, new StreamCut(lengths), c));
+            thinOut(stream, policy, c);
             proceed(stream.name(), c);
         }
+        if (isComplete && results.lastModifiedMillis() < c.now() - periodMillis) {
+            c.checks().request(stream, nextExpiryMillis(stream, policy, c.now()), c);
+        } else {
+            onChanged(stream.name(), c);
+        }
+    }
+
+    /** Returns when the next sample reaches the policy's minimum or maximum age. */
+    private static long nextExpiryMillis(StreamData stream, RetentionPolicy policy, long now) {
+        if (policy.type() != RetentionPolicy.Type.TIME) {
+            return StreamData.NEVER;
+        }
+        // A sum that overflows is negative, and so is ignored.
+        return stream.samples.rows().stream()
+                .flatMapToLong(
+                        sample -> LongStream.of(sample.atMillis() + policy.min(), sample.atMillis() + policy.max()))
+                .filter(millis -> millis > now)
+                .min()
+                .orElse(StreamData.NEVER);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.headrace.engine.codec.TypeId;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.ScalingVerdict;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
@@ -24,6 +25,19 @@ import org.jspecify.annotations.Nullable;
  */
 sealed interface Row {
 
+    /** A row that is stored, loaded and removed together with its stream. */
+    interface OfStream {
+        StreamName name();
+    }
+
+    /** Returns the stream that contains a row, or null if the row is always in memory. */
+    static @Nullable StreamName streamOf(Row row) {
+        if (row instanceof WorkRow work) {
+            return work.subject() instanceof Work.Subject.OfStream subject ? subject.stream() : null;
+        }
+        return row instanceof OfStream part ? part.name() : null;
+    }
+
     /**
      * A scope.
      *
@@ -36,7 +50,7 @@ sealed interface Row {
     /** A stream. Removing it removes all its rows except {@link RetiredRow} and {@link CompletedRow}. */
     @TypeId(2)
     record StreamRow(StreamName name, StreamState state, long createdMillis, int currentEpoch, long nextOrder)
-            implements Row {
+            implements Row, OfStream {
         StreamRow with(StreamState newState) {
             return new StreamRow(name, newState, createdMillis, currentEpoch, nextOrder);
         }
@@ -64,19 +78,19 @@ sealed interface Row {
     }
 
     @TypeId(3)
-    record ConfigurationRow(StreamName name, StreamConfiguration configuration) implements Row {}
+    record ConfigurationRow(StreamName name, StreamConfiguration configuration) implements Row, OfStream {}
 
     /** An epoch, logged before it becomes current. */
     @TypeId(4)
-    record EpochRow(StreamName name, Epoch epoch) implements Row {}
+    record EpochRow(StreamName name, Epoch epoch) implements Row, OfStream {}
 
     /** Removes the epochs before {@code epoch} and the final lengths of their segments; see {@link HistoryExpiry}. */
     @TypeId(25)
-    record HistoryStartRow(StreamName name, int epoch) implements Row {}
+    record HistoryStartRow(StreamName name, int epoch) implements Row, OfStream {}
 
     /** The final lengths of the segments sealed by the transition to an epoch. */
     @TypeId(5)
-    record SealedSizesRow(StreamName name, int epoch, SortedMap<Long, Long> sizes) implements Row {}
+    record SealedSizesRow(StreamName name, int epoch, SortedMap<Long, Long> sizes) implements Row, OfStream {}
 
     /**
      * The head of a truncated stream.
@@ -84,7 +98,7 @@ sealed interface Row {
      * @param sizeBefore the number of bytes from the start of the stream to the cut
      */
     @TypeId(6)
-    record TruncationRow(StreamName name, StreamCut cut, long sizeBefore) implements Row {}
+    record TruncationRow(StreamName name, StreamCut cut, long sizeBefore) implements Row, OfStream {}
 
     /** Outlives its stream so that segment names are never reused; see {@link RetiredSegmentNumbers}. */
     @TypeId(7)
@@ -116,7 +130,7 @@ sealed interface Row {
             String writer,
             long timestamp,
             @Since(2) @Nullable Preparation preparation)
-            implements Row {
+            implements Row, OfStream {
 
         static TransactionRow open(StreamName name, UUID id, int epoch, long createdMillis, long deadlineMillis) {
             return new TransactionRow(
@@ -174,7 +188,7 @@ sealed interface Row {
      */
     @TypeId(24)
     record CommitNumbersRow(StreamName name, String owner, SortedMap<Long, Long> numbers, long atMillis)
-            implements Row {}
+            implements Row, OfStream {}
 
     @TypeId(10)
     record CompletedRow(StreamName name, UUID id, boolean committed, long atMillis) implements Row {}
@@ -216,14 +230,14 @@ sealed interface Row {
      * @param size the number of bytes from the start of the stream to the cut
      */
     @TypeId(14)
-    record SampleRow(StreamName name, long atMillis, StreamCut cut, long size) implements Row {}
+    record SampleRow(StreamName name, long atMillis, StreamCut cut, long size) implements Row, OfStream {}
 
     /**
      * Marks a segment as cold, and thus eligible for merging, until the given time. {@link Long#MAX_VALUE} means no
      * expiry.
      */
     @TypeId(15)
-    record ColdRow(StreamName name, long segmentId, long untilMillis) implements Row {
+    record ColdRow(StreamName name, long segmentId, long untilMillis) implements Row, OfStream {
         static final long NO_EXPIRY = Long.MAX_VALUE;
 
         boolean neverExpires() {
@@ -237,12 +251,12 @@ sealed interface Row {
      * @param number the sequence number within the stream
      */
     @TypeId(20)
-    record VerdictRow(StreamName name, long number, ScalingVerdict verdict) implements Row {}
+    record VerdictRow(StreamName name, long number, ScalingVerdict verdict) implements Row, OfStream {}
 
     /** The latest timestamp and position reported by a writer. */
     @TypeId(16)
     record WriterRow(StreamName name, String writer, long timestamp, StreamCut position, boolean alive)
-            implements Row {}
+            implements Row, OfStream {}
 
     /**
      * The watermark emission state of a stream. {@code next} holds the watermark being emitted and is null between
@@ -265,7 +279,7 @@ sealed interface Row {
             long attribute,
             long startOffset,
             SortedMap<Long, Long> milestones)
-            implements Row {
+            implements Row, OfStream {
 
         MarkRow asWritten(SortedMap<Long, Long> newMilestones) {
             return new MarkRow(name, segmentId, last, next, true, attribute, startOffset, newMilestones);
@@ -300,7 +314,7 @@ sealed interface Row {
 
     /** Marks a stream as mirrored. Removed when the stream is released. */
     @TypeId(23)
-    record MirrorRow(StreamName name, UUID mirror) implements Row {}
+    record MirrorRow(StreamName name, UUID mirror) implements Row, OfStream {}
 
     /** The partition's latest owner number, starting at 1. */
     @TypeId(21)
@@ -311,4 +325,38 @@ sealed interface Row {
      */
     @TypeId(22)
     record CallerRow(int slot, int caller, long owner, Progress progress) implements Row {}
+
+    /**
+     * Moves idle streams from the snapshot to keyed rows. Version 0.3.0 cannot read this row or the following types, which
+     * may only be logged after it.
+     */
+    @TypeId(26)
+    record PagingRow() implements Row {}
+
+    /**
+     * The number of streams in a scope. Appears only in snapshots.
+     *
+     * @param all includes internal streams
+     */
+    @TypeId(27)
+    record StreamCountRow(String scope, long all, long user) implements Row {}
+
+    /** The time of a stream's next check; see {@link CheckScheduler}. */
+    @TypeId(28)
+    record DueRow(StreamName name, long atMillis) implements Row, OfStream {}
+
+    /** Stands for a stream's mark stream until that is first used. */
+    @TypeId(29)
+    record DeferredMarkRow(StreamName name) implements Row, OfStream {}
+
+    @TypeId(30)
+    record ScopeConfigurationRow(String scope, ScopeConfiguration configuration) implements Row {}
+
+    /**
+     * Subjects a stream to {@link EmptyStreamExpiry}.
+     *
+     * @param sinceMillis the time of its creation or last truncation, or {@link StreamData#NEVER} if it is known to have data
+     */
+    @TypeId(31)
+    record EmptySinceRow(StreamName name, long sinceMillis) implements Row, OfStream {}
 }

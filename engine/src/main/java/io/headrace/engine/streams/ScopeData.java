@@ -4,21 +4,24 @@ package io.headrace.engine.streams;
 import io.headrace.engine.streams.Row.GroupRow;
 import io.headrace.engine.streams.Row.ScopeRow;
 import io.headrace.engine.streams.Row.TableRow;
-import java.util.HashMap;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A scope and its contents. Modified only by {@link StreamsState}. */
+/** A scope with its reader groups and tables. Modified only by {@link StreamsState}. */
 final class ScopeData {
     ScopeRow row;
-    final NavigableMap<String, StreamData> streams = new TreeMap<>();
+    Row.@Nullable ScopeConfigurationRow configurationRow;
+
+    /** The number of streams, including internal ones. */
+    long allStreams;
+
+    long userStreams;
     final NavigableMap<String, GroupRow> groups = new TreeMap<>();
     final NavigableMap<String, TableRow> tables = new TreeMap<>();
-    final Map<String, NavigableSet<String>> streamsByTag = new HashMap<>();
+
     final Map<String, Work> groupWork = new TreeMap<>();
     final Map<String, Work> tableWork = new TreeMap<>();
 
@@ -30,26 +33,10 @@ final class ScopeData {
     }
 
     boolean isEmpty() {
-        return streams.isEmpty() && groups.isEmpty() && tables.isEmpty();
+        return allStreams == 0 && groups.isEmpty() && tables.isEmpty();
     }
 
-    void tag(StreamData stream) {
-        if (stream.name().isUserStream()) {
-            for (String tag : stream.configuration.tags()) {
-                streamsByTag.computeIfAbsent(tag, t -> new TreeSet<>()).add(stream.name().stream());
-            }
-        }
-    }
-
-    void untag(StreamData stream) {
-        for (String tag : stream.configuration.tags()) {
-            NavigableSet<String> tagged = streamsByTag.get(tag);
-            if (tagged != null) {
-                tagged.remove(stream.name().stream());
-                if (tagged.isEmpty()) {
-                    streamsByTag.remove(tag);
-                }
-            }
-        }
+    ScopeConfiguration configuration() {
+        return configurationRow == null ? ScopeConfiguration.DEFAULT : configurationRow.configuration();
     }
 }

@@ -7,6 +7,7 @@ import io.headrace.engine.streams.Row.ScopeRow;
 import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.CreateScopeStatus;
@@ -15,16 +16,55 @@ import io.headrace.engine.streams.api.StreamReply.Exists;
 import io.headrace.engine.streams.api.StreamReply.ListStatus;
 import io.headrace.engine.streams.api.StreamReply.NamePage;
 import io.headrace.engine.streams.api.StreamsOptions;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
-import java.util.TreeSet;
 import java.util.UUID;
 
-/** Creates, lists and deletes scopes, including recursive deletion. */
+/** Creates, configures, lists and deletes scopes, including recursive deletion. */
 final class ScopeLifecycle implements Workflow {
     /** Maximum number of reader groups, streams or tables deleted per step. */
     private static final int REMOVALS_PER_STEP = 64;
+
+    /** The progress of deleting a scope's streams. Steps cannot read rows, so a call lists each page of them. */
+    private static final class StreamRemoval {
+        /** Starting each page at the beginning would skip ever more deleted rows. */
+        String token = "";
+
+        final Deque<List<Call>> steps = new ArrayDeque<>();
+
+        void onListed(String scope, NamePage page) {
+            token = page.names().isEmpty() ? "" : page.token();
+            List<StreamName> names = page.names().stream()
+                    .map(name -> new StreamName(scope, name))
+                    .toList();
+            sealAndDelete(names.stream().map(StreamName::withoutMark).distinct().toList());
+            // Only mark streams without a stream remain.
+            sealAndDelete(names.stream().filter(StreamName::isMark).toList());
+        }
+
+        private void sealAndDelete(List<StreamName> names) {
+            steps.add(names.stream()
+                    .map(name -> WorkflowCalls.to(new StreamCommand.SealStream(name)))
+                    .toList());
+            steps.add(names.stream()
+                    .map(name -> WorkflowCalls.to(new StreamCommand.DeleteStream(name)))
+                    .toList());
+        }
+
+        List<Call> nextStep(String scope) {
+            return steps.isEmpty()
+                    ? List.of(WorkflowCalls.to(new StreamCommand.ListStreams(scope, token, REMOVALS_PER_STEP)))
+                    : steps.remove();
+        }
+    }
+
+    /** Keyed by scope. Not persisted. */
+    private final Map<String, StreamRemoval> removals = new HashMap<>();
 
     /** Creates the system scope if it belongs to this partition and is missing. */
     void createSystemScope(StreamsOptions options, StreamsContext c) {
@@ -73,7 +113,8 @@ final class ScopeLifecycle implements Workflow {
         }
         String sealError = scope.row.removing()
                 ? ""
-                : scope.streams.values().stream()
+                : c.state().cache.residentStreams().stream()
+                        .filter(stream -> stream.name().scope().equals(command.scope()))
                         .map(PreparedTransactionManager::sealError)
                         .filter(text -> !text.isEmpty())
                         .findFirst()
@@ -88,6 +129,36 @@ final class ScopeLifecycle implements Workflow {
             ScopeRow row = scope.row;
             c.put(new ScopeRow(row.scope(), row.id(), row.createdMillis(), true));
             c.begin(subject, new Work.DeleteScope());
+        }
+    }
+
+    void configure(StreamCommand.ConfigureScope command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        ScopeData scope = c.state().scope(command.scope());
+        Row row = new Row.ScopeConfigurationRow(command.scope(), command.configuration());
+        String prefix = "cannot configure scope " + command.scope() + ": ";
+        String problem = command.scope().equals(Names.SYSTEM_SCOPE)
+                ? "it is reserved for the server"
+                : command.configuration().findProblem();
+        if (scope == null || scope.row.removing()) {
+            c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
+        } else if (problem != null) {
+            c.fail(replyTo, Code.INVALID_ARGUMENT, prefix + problem);
+        } else if (!c.state().cache.isPaged()) {
+            c.fail(replyTo, Code.FAILED_PRECONDITION, prefix + "the cluster uses older formats; complete its upgrade");
+        } else if (!c.quota().allows(row, scope.configurationRow)) {
+            c.failQuotaExceeded(replyTo);
+        } else {
+            c.put(row);
+            c.reply(replyTo, StreamReply.Accepted.INSTANCE);
+        }
+    }
+
+    void describe(StreamCommand.DescribeScope command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        ScopeData scope = c.state().scope(command.scope());
+        if (scope == null) {
+            c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
+        } else {
+            c.reply(replyTo, new StreamReply.ScopeDescription(scope.configuration(), scope.userStreams));
         }
     }
 
@@ -106,7 +177,9 @@ final class ScopeLifecycle implements Workflow {
                 replyTo,
                 scope == null
                         ? scopeNotFound()
-                        : page(scope.streams.navigableKeySet(), command.token(), command.limit()));
+                        : toPage(
+                                c.state().streamRows.list(command.scope(), command.token(), pageSize(command.limit())),
+                                command.token()));
     }
 
     void listForTag(StreamCommand.ListStreamsForTag command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
@@ -115,8 +188,10 @@ final class ScopeLifecycle implements Workflow {
             c.reply(replyTo, scopeNotFound());
             return;
         }
-        NavigableSet<String> tagged = scope.streamsByTag.getOrDefault(command.tag(), new TreeSet<>());
-        c.reply(replyTo, page(tagged, command.token(), command.limit()));
+        List<String> tagged = c.state()
+                .streamRows
+                .listTagged(command.scope(), command.tag(), command.token(), pageSize(command.limit()));
+        c.reply(replyTo, toPage(tagged, command.token()));
     }
 
     void listTables(StreamCommand.ListTables command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
@@ -134,16 +209,20 @@ final class ScopeLifecycle implements Workflow {
 
     /** Returns the page after {@code token}, which is the last name on the previous page. */
     static NamePage page(NavigableSet<String> names, String token, int limit) {
-        int size = Math.max(1, Math.min(limit, StreamCommand.MAX_PAGE_SIZE));
+
         NavigableSet<String> rest = token.isEmpty() ? names : names.tailSet(token, false);
-        List<String> page = rest.stream().limit(size).toList();
+        return toPage(rest.stream().limit(pageSize(limit)).toList(), token);
+    }
+
+    private static int pageSize(int limit) {
+        return Math.max(1, Math.min(limit, StreamCommand.MAX_PAGE_SIZE));
+    }
+
+    private static NamePage toPage(List<String> page, String token) {
         return new NamePage(ListStatus.SUCCESS, page, page.isEmpty() ? token : page.get(page.size() - 1));
     }
 
-    /**
-     * Returns the calls that delete the next set of resources, in this order: reader groups, streams that have mark
-     * streams, other streams, tables.
-     */
+    /** Returns the calls that delete the next set of resources, in this order: reader groups, streams, tables. */
     @Override
     public List<Call> calls(Subject subject, StreamsContext c) {
         List<Call> calls = new ArrayList<>();
@@ -156,16 +235,8 @@ final class ScopeLifecycle implements Workflow {
                 .limit(REMOVALS_PER_STEP)
                 .forEach(g -> calls.add(WorkflowCalls.to(new StreamCommand.DeleteReaderGroup(
                         name, g.group(), g.configuration().id()))));
-        if (calls.isEmpty()) {
-            List<StreamData> owners = scope.streams.values().stream()
-                    .filter(s -> !s.name().isMark())
-                    .limit(REMOVALS_PER_STEP)
-                    .toList();
-            List<StreamData> round = owners.isEmpty()
-                    ? scope.streams.values().stream().limit(REMOVALS_PER_STEP).toList()
-                    : owners;
-            round.forEach(s -> calls.add(WorkflowCalls.to(
-                    s.isSealed() ? new StreamCommand.DeleteStream(s.name()) : new StreamCommand.SealStream(s.name()))));
+        if (calls.isEmpty() && scope.allStreams > 0) {
+            return removalOf(name).nextStep(name);
         }
         if (calls.isEmpty()) {
             scope.tables.values().stream()
@@ -177,16 +248,25 @@ final class ScopeLifecycle implements Workflow {
 
     @Override
     public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
-        ScopeData scope = c.state().scope(((Subject.OfScope) subject).scope());
+        String name = ((Subject.OfScope) subject).scope();
+        ScopeData scope = c.state().scope(name);
         if (scope == null || scope.isEmpty()) {
+            removals.remove(name);
             c.end(subject);
             if (scope != null) {
                 c.remove(scope.row);
             }
             c.notifyWaiters(subject, Event.DELETED, DeleteScopeStatus.SUCCESS);
         } else {
+            if (!results.streamReplies().isEmpty() && results.streamReplies().get(0) instanceof NamePage page) {
+                removalOf(name).onListed(name, page);
+            }
             c.start(subject);
         }
+    }
+
+    private StreamRemoval removalOf(String scope) {
+        return removals.computeIfAbsent(scope, name -> new StreamRemoval());
     }
 
     private static UUID randomId(StreamsContext c) {

@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
-import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.ExpectedSegment.Sealing;
 import io.headrace.engine.segments.SegmentsRepair;
 import io.headrace.engine.streams.api.SegmentRange;
+import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,30 +34,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentInventory {
 
+    /** Runs a function that reads rows, repeating it until they are in memory. */
+    public interface RowReader {
+        <T> T call(Supplier<T> read);
+    }
+
     private final StreamsState state;
+    private final RowReader reader;
+    private final Runnable trim;
 
     /** The names of all table segments, open transaction segments and expired segments that await deletion. */
     private final Set<String> otherSegments = new HashSet<>();
 
-    /** Keyed by mark stream name. */
-    private final Map<StreamName, Row.MarkRow> marks = new HashMap<>();
-
-    SegmentInventory(StreamsState state) {
+    SegmentInventory(StreamsState state, RowReader reader, Runnable trim) {
+        this.reader = reader;
+        this.trim = trim;
         this.state = state;
         for (ScopeData scope : state.scopes.values()) {
             scope.tables.values().forEach(table -> KeyValueTableLifecycle.createCommands(table)
                     .forEach(create -> otherSegments.add(create.segment())));
-            scope.streams.values().forEach(this::index);
         }
+        state.cache.residentStreams().forEach(this::index);
+    }
+
+    private @Nullable StreamData load(StreamName name) {
+        trim.run();
+        return reader.call(() -> state.cache.load(name)).get(name);
+    }
+
+    private void forEachStream(String scope, Consumer<StreamData> visitor) {
+        for (List<String> page = list(scope, ""); !page.isEmpty(); page = list(scope, page.get(page.size() - 1))) {
+            for (String name : page) {
+                StreamData stream = load(new StreamName(scope, name));
+                if (stream != null) {
+                    visitor.accept(stream);
+                }
+            }
+        }
+    }
+
+    private List<String> list(String scope, String after) {
+        return reader.call(() -> state.streamRows.list(scope, after, StreamCommand.MAX_PAGE_SIZE));
     }
 
     private void index(StreamData stream) {
         if (stream.work instanceof Work.DeleteExpired expired) {
             expired.segmentIds().forEach(id -> otherSegments.add(SegmentNames.segment(stream.name(), id)));
         }
-        if (stream.mark != null) {
-            marks.put(stream.name().mark(), stream.mark);
-        }
+
         stream.transactions.values().forEach(transaction -> otherSegments.addAll(segmentsOf(stream, transaction)));
     }
 
@@ -76,15 +101,13 @@ public final class SegmentInventory {
      */
     public Map<UUID, StreamName> abortIncompleteTransactions(BiPredicate<String, Boolean> mayLackEvents) {
         Map<UUID, StreamName> aborted = new TreeMap<>();
-        for (ScopeData scope : state.scopes.values()) {
-            for (StreamData stream : scope.streams.values()) {
-                for (Row.TransactionRow row : List.copyOf(stream.transactions.values())) {
-                    if (row.state() == StreamReply.TransactionState.OPEN
-                            && segmentsOf(stream, row).stream()
-                                    .anyMatch(segment -> mayLackEvents.test(segment, row.preparation() != null))) {
-                        state.put(row.aborting());
-                        aborted.put(row.id(), stream.name());
-                    }
+        for (StreamData stream : state.cache.residentStreams()) {
+            for (Row.TransactionRow row : List.copyOf(stream.transactions.values())) {
+                if (row.state() == StreamReply.TransactionState.OPEN
+                        && segmentsOf(stream, row).stream()
+                                .anyMatch(segment -> mayLackEvents.test(segment, row.preparation() != null))) {
+                    state.put(row.aborting());
+                    aborted.put(row.id(), stream.name());
                 }
             }
         }
@@ -96,7 +119,7 @@ public final class SegmentInventory {
         Map<String, String> segments = new TreeMap<>();
         for (ScopeData scope : state.scopes.values()) {
             for (Row.GroupRow group : scope.groups.values()) {
-                StreamData stream = scope.streams.get(Names.readerGroupStream(group.group()));
+                StreamData stream = load(StreamName.ofReaderGroup(group.scope(), group.group()));
                 if (stream != null) {
                     segments.put(
                             group.scope() + "/" + group.group(),
@@ -115,7 +138,7 @@ public final class SegmentInventory {
             return true;
         }
         SegmentName name = SegmentName.parse(segment).orElseThrow();
-        StreamData stream = state.stream(new StreamName(name.scope(), name.stream()));
+        StreamData stream = load(new StreamName(name.scope(), name.stream()));
         if (stream == null || SegmentName.isTransactionSegment(segment)) {
             return false;
         }
@@ -138,11 +161,11 @@ public final class SegmentInventory {
     /** Visits each segment that must exist. */
     public void forEachExpected(Consumer<ExpectedSegment> visitor) {
         for (ScopeData scope : state.scopes.values()) {
-            for (StreamData stream : scope.streams.values()) {
+            forEachStream(scope.row.scope(), stream -> {
                 if (stream.state() != Row.StreamState.CREATING && !(stream.work instanceof Work.DeleteStream)) {
                     visit(stream, visitor);
                 }
-            }
+            });
             for (Row.TableRow table : scope.tables.values()) {
                 if (table.state() == Row.TableState.ACTIVE) {
                     KeyValueTableLifecycle.createCommands(table)
@@ -197,7 +220,8 @@ public final class SegmentInventory {
                 }
             });
         }
-        Row.MarkRow mark = marks.get(stream.name());
+        StreamData parent = stream.name().isMark() ? load(stream.name().withoutMark()) : null;
+        Row.MarkRow mark = parent == null ? null : parent.mark;
         if (mark != null) {
             lengths.merge(mark.segmentId(), endOfWatermarks(mark), Math::max);
         }

@@ -9,11 +9,9 @@ import io.headrace.engine.streams.Row.OwnerRow;
 import io.headrace.engine.streams.Row.RetiredRow;
 import io.headrace.engine.streams.Row.RetiredTableRow;
 import io.headrace.engine.streams.Row.ScopeRow;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the heap usage of a partition's rows. Row types with a bounded count are excluded, or covered by a reservation. */
+/** Estimates the heap usage of a set of rows. Row types with a bounded count are excluded, or covered by a reservation. */
 final class StateSizeEstimator {
     /** Heap bytes per serialized byte. Measured at 4 to 8, or 2 with very long tags. */
     private static final int PER_BYTE = 8;
@@ -24,7 +22,6 @@ final class StateSizeEstimator {
     /** Overhead in bytes for a scope's maps. */
     private static final int PER_SCOPE = 250;
 
-    private final ByteBuf scratch = Unpooled.buffer();
     private long bytes;
 
     long bytes() {
@@ -42,20 +39,12 @@ final class StateSizeEstimator {
         }
     }
 
-    /** Replaces the heap reserved for a stream's retention samples. */
-    void reserve(StreamData stream, long reservedBytes) {
-        bytes += reservedBytes - stream.reservedBytes;
-        stream.reservedBytes = reservedBytes;
-    }
-
     /** Returns the estimated heap usage of a row in bytes. */
-    long estimate(Row row) {
+    static long estimate(Row row) {
         if (hasBoundedCount(row)) {
             return 0;
         }
-        scratch.clear();
-        RowCodec.write(scratch, row);
-        long size = (long) PER_BYTE * scratch.readableBytes();
+        long size = (long) PER_BYTE * RowCodec.record(RowCodec.PUT, row).size();
         if (row instanceof ScopeRow) {
             size += PER_SCOPE;
         } else if (row instanceof ConfigurationRow r) {
@@ -68,6 +57,11 @@ final class StateSizeEstimator {
         return row instanceof CompletedRow
                 || row instanceof Row.SampleRow
                 || row instanceof Row.HistoryStartRow
+                || row instanceof Row.DueRow
+                || row instanceof Row.DeferredMarkRow
+                || row instanceof Row.EmptySinceRow
+                || row instanceof Row.StreamCountRow
+                || row instanceof Row.PagingRow
                 || row instanceof RetiredRow
                 || row instanceof RetiredTableRow
                 || row instanceof CallerRow

@@ -12,6 +12,7 @@ import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.InternalCommand.EnsureStream;
 import io.headrace.engine.streams.api.ScalingPolicy;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
@@ -24,11 +25,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Creates a stream: logs the stream and its first epoch, then creates its segments and its mark stream. Mark streams do
- * not have mark streams, and a mirrored stream receives its mark stream from the mirror. The reply is sent once all
- * steps have completed.
+ * Creates a stream: logs the stream and its first epoch, then creates its segments. The reply is sent once all steps have
+ * completed.
+ *
+ * <p>Most streams never use their mark stream, so it is only listed until a command needs it. Before {@link Row.PagingRow},
+ * it is created at once. Mark streams do not have mark streams, and a mirrored stream receives its own from the mirror.
  */
 final class StreamCreation implements Workflow {
+
+    private static final StreamConfiguration MARK_CONFIGURATION = StreamConfiguration.of(ScalingPolicy.fixed(1));
 
     void create(StreamCommand.CreateStream command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         ScopeData scope = c.state().scope(command.scope());
@@ -43,11 +48,77 @@ final class StreamCreation implements Workflow {
                     "reader group stream " + command.stream() + " must have one fixed segment, got " + scaling);
         } else if (scope == null || scope.row.removing()) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
-        } else if (!scope.streams.containsKey(command.stream().stream())
-                && !c.quota().allowsCreation()) {
+        } else if (c.state().stream(command.stream()) != null || checkLimits(scope, command.stream(), replyTo, c)) {
+            create(command.stream(), command.configuration(), replyTo, c);
+        }
+    }
+
+    /** Returns whether a scope has room for a new stream. If not, sends the rejection. */
+    static boolean checkLimits(
+            ScopeData scope, StreamName name, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        long limit = scope.configuration().maxStreams();
+        if (name.isUserStream() && limit > 0 && scope.userStreams >= limit) {
+            c.fail(
+                    replyTo,
+                    StreamReply.Code.FAILED_PRECONDITION,
+                    "cannot create stream " + name + ": its scope has reached the limit of " + limit
+                            + " streams; delete streams or raise the limit");
+            return false;
+        } else if (!c.quota().allowsCreation()) {
+            // A stream is resident until its segments exist.
             c.failQuotaExceeded(replyTo);
+            return false;
+        }
+        return true;
+    }
+
+    void createOnAppend(
+            StreamCommand.CreateStreamOnAppend command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        StreamName name = command.stream();
+        StreamData existing = c.state().stream(name);
+        ScopeData scope = c.state().scope(name.scope());
+        ScopeConfiguration settings = scope == null ? ScopeConfiguration.DEFAULT : scope.configuration();
+        StreamConfiguration configuration = settings.createOnAppend();
+        if (existing != null) {
+            if (existing.work instanceof Work.DeleteIfEmpty || existing.work instanceof Work.DeleteStream) {
+                c.enqueue(new Subject.OfStream(name), command, replyTo);
+            } else {
+                replyWhenCreated(existing, replyTo, c);
+            }
+        } else if (configuration == null || !name.isUserStream()) {
+            c.reply(replyTo, StreamQueryHandler.unavailable(command, null));
         } else {
-            create(scope, command.stream(), command.configuration(), replyTo, c);
+            create(new StreamCommand.CreateStream(name, configuration), replyTo, c);
+            if (settings.deleteEmptyMillis() > 0 && c.state().stream(name) != null) {
+                c.put(new Row.EmptySinceRow(name, c.now()));
+            }
+        }
+    }
+
+    /** Queues a client command until the mark stream that it targets is created. Returns false if it may proceed. */
+    boolean awaitMark(StreamCommand command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        if (!(command instanceof StreamCommand.OfStream target)
+                || !target.stream().isMark()
+                || command instanceof StreamCommand.CheckStreamExists) {
+            return false;
+        }
+        StreamData parent = c.state().cachedStream(target.stream().withoutMark());
+        if (parent == null) {
+            return false;
+        }
+        createDeferredMark(parent, c);
+        StreamData mark = c.state().stream(target.stream());
+        if (mark == null || mark.state() != StreamState.CREATING || !mark.isLocallyManaged()) {
+            return false;
+        }
+        c.enqueue(new Subject.OfStream(mark.name()), command, replyTo);
+        return true;
+    }
+
+    /** Starts creating a stream's mark stream, if that was deferred. */
+    static void createDeferredMark(StreamData stream, StreamsContext c) {
+        if (stream.hasDeferredMark) {
+            begin(stream.name().mark(), MARK_CONFIGURATION, c);
         }
     }
 
@@ -56,31 +127,39 @@ final class StreamCreation implements Workflow {
         if (scope == null) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
         } else {
-            create(scope, command.stream(), command.configuration(), replyTo, c);
+            create(command.stream(), command.configuration(), replyTo, c);
         }
     }
 
     private static void create(
-            ScopeData scope,
             StreamName name,
             StreamConfiguration configuration,
             ReplyTo<? super StreamReply> replyTo,
             StreamsContext c) {
-        Subject subject = new Subject.OfStream(name);
-        StreamData stream = scope.streams.get(name.stream());
+        StreamData stream = c.state().stream(name);
         if (stream != null) {
-            if (stream.state() == StreamState.CREATING) {
-                c.park(subject, Event.CREATED, replyTo);
-            } else {
-                c.reply(replyTo, CreateStreamStatus.STREAM_EXISTS);
-            }
-            return;
+            replyWhenCreated(stream, replyTo, c);
+        } else if (begin(name, configuration, c)) {
+            c.park(new Subject.OfStream(name), Event.CREATED, replyTo);
+        } else {
+            c.reply(replyTo, CreateStreamStatus.FAILURE);
         }
+    }
+
+    private static void replyWhenCreated(StreamData stream, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        if (stream.state() == StreamState.CREATING) {
+            c.park(new Subject.OfStream(stream.name()), Event.CREATED, replyTo);
+        } else {
+            c.reply(replyTo, CreateStreamStatus.STREAM_EXISTS);
+        }
+    }
+
+    /** Starts the creation. Returns false if the configuration is invalid or the name has no segment numbers left. */
+    private static boolean begin(StreamName name, StreamConfiguration configuration, StreamsContext c) {
         int first = c.state().firstNumber(name);
         int count = configuration.scaling().minSegments();
         if (!configuration.isValid() || (long) first + count > Integer.MAX_VALUE) {
-            c.reply(replyTo, CreateStreamStatus.FAILURE);
-            return;
+            return false;
         }
         List<SegmentRange> segments = new ArrayList<>(count);
         for (SegmentRange range : Transition.equalRanges(count)) {
@@ -90,8 +169,11 @@ final class StreamCreation implements Workflow {
         c.put(new StreamRow(name, StreamState.CREATING, c.now(), 0, 1));
         c.put(new ConfigurationRow(name, configuration));
         c.put(new EpochRow(name, new Epoch(0, 0, c.now(), segments)));
-        c.park(subject, Event.CREATED, replyTo);
-        c.begin(subject, new Work.CreateStream());
+        if (c.state().cache.isPaged() && !name.isMark() && c.state().stream(name.mark()) == null) {
+            c.put(new Row.DeferredMarkRow(name));
+        }
+        c.begin(new Subject.OfStream(name), new Work.CreateStream());
+        return true;
     }
 
     @Override
@@ -102,8 +184,8 @@ final class StreamCreation implements Workflow {
             return List.of();
         }
         List<Call> calls = WorkflowCalls.createAll(stream, stream.current().segments(), stream.configuration);
-        if (!name.isMark() && stream.isLocallyManaged()) {
-            calls.add(WorkflowCalls.to(new EnsureStream(name.mark(), StreamConfiguration.of(ScalingPolicy.fixed(1)))));
+        if (!name.isMark() && stream.isLocallyManaged() && !stream.hasDeferredMark) {
+            calls.add(WorkflowCalls.to(new EnsureStream(name.mark(), MARK_CONFIGURATION)));
         }
         return calls;
     }

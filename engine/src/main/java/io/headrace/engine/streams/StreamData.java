@@ -28,12 +28,19 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one stream and their indexes. Modified only by {@link StreamsState}. */
+/** The rows of one stream and their indexes. Modified only by {@link StreamRowApplier}. */
 final class StreamData {
     /** Maximum number of retained auto-scaling decisions. */
     static final int MAX_VERDICTS = 16;
+
+    /** A time that is never reached. */
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** The due time of a stream that has a retention policy, but no {@link Row.DueRow} yet. */
+    static final long UNSCHEDULED = 0;
 
     StreamRow row;
     StreamConfiguration configuration = StreamConfiguration.of(ScalingPolicy.fixed(1));
@@ -64,8 +71,12 @@ final class StreamData {
 
     final RetentionSamples samples;
 
-    /** The heap that is charged to the quota for {@link #samples}, in bytes. */
-    long reservedBytes;
+    final StateSizeEstimator size = new StateSizeEstimator();
+
+    long dueMillis = NEVER;
+    boolean hasDeferredMark;
+
+    Row.@Nullable EmptySinceRow emptySince;
 
     final Map<Long, ColdRow> cold = new TreeMap<>();
     final SortedMap<String, WriterRow> writers = new TreeMap<>();
@@ -81,6 +92,8 @@ final class StreamData {
     StreamData(StreamRow row) {
         this.row = row;
         this.samples = new RetentionSamples(row.name());
+        size.add(row);
+        size.add(new Row.ConfigurationRow(row.name(), configuration));
     }
 
     StreamName name() {
@@ -111,6 +124,18 @@ final class StreamData {
     /** Returns whether new changes to the stream must be queued. */
     boolean isBusy() {
         return work != null || row.state() == StreamState.SEALING || row.state() == StreamState.CREATING;
+    }
+
+    /** Returns whether the partition must act on the stream without a request, and therefore also after a failover. */
+    boolean hasUnfinishedWork() {
+        return isBusy() || !transactions.isEmpty() || !writers.isEmpty() || (mark != null && mark.next() != null);
+    }
+
+    /** Returns the estimated heap usage, including the retention samples that are yet to come. */
+    long heapBytes() {
+        boolean isSampled = configuration.retention() != null && graph.size() > graph.first();
+        return size.bytes()
+                + (isSampled ? samples.reservedBytes(graph.last().segments().size()) : 0);
     }
 
     Epoch current() {
@@ -188,5 +213,51 @@ final class StreamData {
                 }
             }
         }
+    }
+
+    /** Visits all rows in an order suitable for restoring them. */
+    void forEachRow(Consumer<Row> consumer) {
+        StreamName name = name();
+        consumer.accept(row);
+        consumer.accept(new Row.ConfigurationRow(name, configuration));
+        if (graph.first() > 0) {
+            consumer.accept(new Row.EpochRow(name, graph.origin()));
+            consumer.accept(new Row.HistoryStartRow(name, graph.first()));
+        }
+        graph.epochs().forEach(epoch -> consumer.accept(new Row.EpochRow(name, epoch)));
+        sizeRows.values().forEach(consumer);
+        transactions.values().forEach(consumer);
+        numbers.values().forEach(consumer);
+        samples.rows().forEach(consumer);
+        cold.values().forEach(consumer);
+        writers.values().forEach(consumer);
+        verdicts.values().forEach(consumer);
+        acceptIfPresent(truncation, consumer);
+        acceptIfPresent(mark, consumer);
+        acceptIfPresent(emptySince, consumer);
+        acceptIfPresent(mirrorRow(), consumer);
+        acceptIfPresent(workRow(), consumer);
+        if (hasDeferredMark) {
+            consumer.accept(new Row.DeferredMarkRow(name));
+        }
+        if (dueMillis != NEVER && dueMillis != UNSCHEDULED) {
+            consumer.accept(new Row.DueRow(name, dueMillis));
+        }
+    }
+
+    private static void acceptIfPresent(@Nullable Row optional, Consumer<Row> consumer) {
+        if (optional != null) {
+            consumer.accept(optional);
+        }
+    }
+
+    @Nullable
+    Row mirrorRow() {
+        return mirror == null ? null : new Row.MirrorRow(name(), mirror);
+    }
+
+    @Nullable
+    Row workRow() {
+        return work == null ? null : new Row.WorkRow(new Work.Subject.OfStream(name()), work);
     }
 }

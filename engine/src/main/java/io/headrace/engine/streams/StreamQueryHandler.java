@@ -7,6 +7,7 @@ import io.headrace.engine.streams.Row.StreamState;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
+import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Configuration;
@@ -38,7 +39,7 @@ final class StreamQueryHandler {
     void addTo(CommandTable<StreamCommand, StreamReply, StreamsContext> commands) {
         commands.put(
                 StreamCommand.CheckStreamExists.class,
-                (query, replyTo, c) -> c.reply(replyTo, new Exists(c.state().stream(query.stream()) != null)));
+                (query, replyTo, c) -> c.reply(replyTo, new Exists(exists(query.stream(), c.state()))));
         commands.put(StreamCommand.GetStreamConfiguration.class, (query, replyTo, c) -> {
             StreamData stream = c.state().stream(query.stream());
             c.reply(
@@ -80,6 +81,10 @@ final class StreamQueryHandler {
                 commands,
                 StreamCommand.IsStreamCutValid.class,
                 (stream, query) -> new Valid(StreamCuts.isValid(stream.graph, query.cut())));
+    }
+
+    private static boolean exists(StreamName name, StreamsState state) {
+        return name.isMark() ? state.cache.load(name).listsMark() : state.stream(name) != null;
     }
 
     /** Registers a handler for a segment query. */

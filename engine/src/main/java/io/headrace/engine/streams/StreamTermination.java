@@ -59,8 +59,16 @@ final class StreamTermination implements Workflow {
             c.enqueue(subject, command, replyTo);
         } else {
             c.park(subject, Event.DELETED, replyTo);
-            c.begin(subject, new DeleteStream(false));
+            beginDeletion(stream, c);
         }
+    }
+
+    /** Starts deleting a sealed stream. */
+    static void beginDeletion(StreamData stream, StreamsContext c) {
+        if (stream.hasDeferredMark) {
+            c.remove(new Row.DeferredMarkRow(stream.name()));
+        }
+        c.begin(new Subject.OfStream(stream.name()), new DeleteStream(false));
     }
 
     /** Continues sealing a stream in the SEALING state, unless other work on the stream is in progress. */
@@ -85,13 +93,14 @@ final class StreamTermination implements Workflow {
         if (stream.work instanceof SealStream) {
             stream.current().segments().forEach(s -> calls.add(WorkflowCalls.seal(name, s.id())));
         } else if (stream.work instanceof DeleteStream delete) {
+            boolean hasMark = !name.isMark() && c.state().stream(name.mark()) != null;
             if (!delete.markSealed()) {
-                if (!name.isMark()) {
+                if (hasMark) {
                     calls.add(WorkflowCalls.to(new StreamCommand.SealStream(name.mark())));
                 }
                 return calls;
             }
-            if (!name.isMark()) {
+            if (hasMark) {
                 calls.add(WorkflowCalls.to(new StreamCommand.DeleteStream(name.mark())));
             }
 

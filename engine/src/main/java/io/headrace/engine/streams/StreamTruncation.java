@@ -145,6 +145,7 @@ final class StreamTruncation implements Workflow {
                 long size =
                         stream.sizeBeforeHead() + StreamCuts.size(stream.graph, stream.sealedSizes, previousHead, cut);
                 c.put(new TruncationRow(stream.name(), cut, size));
+                EmptyStreamExpiry.onTruncated(stream, c);
                 c.begin(subject, new TruncateStream(previousHead, cut));
             } else {
                 finish(subject, stream, UpdateStreamStatus.FAILURE, c);

@@ -21,6 +21,7 @@ final class StreamsContext {
     private final WorkflowRunner workflows;
     private final WaiterRegistry waiters;
     private final HeapQuota quota;
+    private final CheckScheduler checks;
     private final Set<Subject> released;
 
     /** @param released collects the subjects whose work completes in this turn */
@@ -30,12 +31,14 @@ final class StreamsContext {
             WorkflowRunner workflows,
             WaiterRegistry waiters,
             HeapQuota quota,
+            CheckScheduler checks,
             Set<Subject> released) {
         this.turn = turn;
         this.state = state;
         this.workflows = workflows;
         this.waiters = waiters;
         this.quota = quota;
+        this.checks = checks;
         this.released = released;
     }
 
@@ -53,6 +56,10 @@ final class StreamsContext {
 
     HeapQuota quota() {
         return quota;
+    }
+
+    CheckScheduler checks() {
+        return checks;
     }
 
     /** Logs a row and immediately applies it to the state. */

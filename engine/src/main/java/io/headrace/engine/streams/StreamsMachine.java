@@ -5,9 +5,11 @@ import io.headrace.codecs.name.Slots;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.dispatch.CommandTable;
 import io.headrace.engine.log.LogException;
+import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.partition.Turn;
+import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.streams.Row.CallerRow;
 import io.headrace.engine.streams.Row.OwnerRow;
 import io.headrace.engine.streams.Work.Subject;
@@ -22,9 +24,12 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The controller state machine, which executes {@link StreamCommand}s. Simple commands update rows and reply.
@@ -37,6 +42,12 @@ import java.util.function.Consumer;
  */
 public final class StreamsMachine implements StateMachine<StreamCommand, StreamReply> {
     private static final int SNAPSHOT_VERSION = 1;
+
+    /** Maximum number of streams considered for eviction per command. */
+    private static final int EVICTION_CHECKS_PER_COMMAND = 16;
+
+    /** Maximum number of streams considered for eviction per tick. */
+    private static final int EVICTION_CHECKS_PER_TICK = 512;
 
     private final CommandTable<StreamCommand, StreamReply, StreamsContext> commands =
             new CommandTable<>(StreamCommand.class);
@@ -53,6 +64,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final WorkflowRunner workflows;
     private final WaiterRegistry waiters;
     private final HeapQuota quota;
+    private final NodeBudget.Share cacheShare;
+    private final CheckScheduler checks;
+    private BooleanSupplier pagingCondition = () -> true;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
 
@@ -72,6 +86,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
 
     private final WatermarkCoordinator watermarks;
     private final RetentionManager retention;
+    private final EmptyStreamExpiry emptyStreams = new EmptyStreamExpiry();
     private final ReaderGroupLifecycle groups = new ReaderGroupLifecycle();
     private final SubscriptionManager subscriptions = new SubscriptionManager();
     private final SubscriptionRenewal renewal = new SubscriptionRenewal();
@@ -106,7 +121,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         this.options = options;
         this.workflows = new WorkflowRunner(segments, streams, self, options);
         this.waiters = WaiterRegistry.failing(options.waitMillis());
-        this.quota = new HeapQuota(state.size, options.partition(), budgets);
+        this.quota = new HeapQuota(state::residentBytes, options.partition(), budgets);
+        this.cacheShare = budgets.cache().newShare();
+        this.checks = new CheckScheduler(options.retentionMillis());
         this.autoScaling = new AutoScaler(options.scaling());
         this.transactions = new TransactionCoordinator(options);
         this.prepared = new PreparedTransactionManager(transactions);
@@ -114,6 +131,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         this.commit = new TransactionCommit(transactions, watermarks);
         this.retention = new RetentionManager(options);
         registerCommands();
+        registerInternalCommands();
+        commands.check();
         registerWorkflows();
     }
 
@@ -121,11 +140,44 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     public void execute(
             StreamCommand command, ReplyTo<? super StreamReply> replyTo, Turn<StreamCommand, StreamReply> turn) {
         StreamsContext c = context(turn);
-        // Workflow calls are wrapped in an internal command and bypass this check.
-        if (!mirroring.rejectIfMirrored(command, replyTo, c)) {
+        evict(EVICTION_CHECKS_PER_COMMAND, turn.now());
+        StreamName stream = streamOf(command);
+        if (stream != null) {
+            state.cache.load(stream);
+        }
+        // Workflow calls are wrapped in an internal command and bypass these checks.
+        if (!mirroring.rejectIfMirrored(command, replyTo, c) && !creation.awaitMark(command, replyTo, c)) {
             commands.execute(command, replyTo, c);
         }
         runReady(c);
+    }
+
+    private static @Nullable StreamName streamOf(StreamCommand command) {
+        if (command instanceof InternalCommand.WorkflowCall call) {
+            return streamOf(call.command());
+        } else if (command instanceof InternalCommand.AboutStream internal) {
+            return internal.stream();
+        }
+        return command instanceof StreamCommand.OfStream target ? target.stream() : null;
+    }
+
+    private void evict(int maxStreams, long now) {
+        state.cache.setTime(now);
+        state.cache.trim(cacheShare, maxStreams, workflows::usesEntry, autoScaling::onEvicted);
+    }
+
+    /**
+     * Keeps all streams in the snapshot until a condition has held once, because version 0.3.0 cannot recover a partition
+     * afterwards. The condition is evaluated on the partition's event loop.
+     */
+    public void setPagingCondition(BooleanSupplier condition) {
+        pagingCondition = condition;
+    }
+
+    private void enablePagingIfAllowed(StreamsContext c) {
+        if (!state.cache.isPaged() && pagingCondition.getAsBoolean()) {
+            c.put(new Row.PagingRow());
+        }
     }
 
     /**
@@ -137,12 +189,16 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     /** Returns a view of the segments that this state refers to, for offline repair. */
-    public SegmentInventory inventory() {
-        return new SegmentInventory(state);
+    public SegmentInventory inventory(SegmentInventory.RowReader reader) {
+        return new SegmentInventory(state, reader, this::trim);
+    }
+
+    StreamsState state() {
+        return state;
     }
 
     private StreamsContext context(Turn<StreamCommand, StreamReply> turn) {
-        return new StreamsContext(turn, state, workflows, waiters, quota, released);
+        return new StreamsContext(turn, state, workflows, waiters, quota, checks, released);
     }
 
     private void registerCommands() {
@@ -151,6 +207,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.DeleteScope.class, scopes::delete);
         commands.put(StreamCommand.DeleteScopeRecursive.class, scopes::deleteRecursive);
         commands.put(StreamCommand.CheckScopeExists.class, scopes::exists);
+        commands.put(StreamCommand.ConfigureScope.class, scopes::configure);
+        commands.put(StreamCommand.DescribeScope.class, scopes::describe);
         commands.put(StreamCommand.ListScopes.class, scopes::list);
         commands.put(StreamCommand.ListStreams.class, scopes::listStreams);
         commands.put(StreamCommand.ListStreamsForTag.class, scopes::listForTag);
@@ -171,6 +229,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.GetTimesOfCut.class, times::handle);
         commands.put(StreamCommand.GetEventsFrom.class, times::handle);
         commands.put(StreamCommand.CreateStream.class, creation::create);
+        commands.put(StreamCommand.CreateStreamOnAppend.class, creation::createOnAppend);
         commands.put(StreamCommand.UpdateStream.class, update::update);
         commands.put(StreamCommand.TruncateStream.class, truncation::truncate);
         commands.put(StreamCommand.SealStream.class, termination::seal);
@@ -192,17 +251,21 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.RemoveWriter.class, watermarks::removeWriter);
         commands.put(StreamCommand.ListSubscribers.class, subscriptions::list);
         commands.put(StreamCommand.UpdateSubscriberCut.class, subscriptions::update);
+    }
+
+    private void registerInternalCommands() {
         commands.put(InternalCommand.EnsureStream.class, creation::ensure);
         commands.put(InternalCommand.AddSubscriber.class, subscriptions::add);
         commands.put(InternalCommand.RemoveSubscriber.class, subscriptions::remove);
         commands.put(InternalCommand.ReportLoad.class, autoScaling::onLoadReport);
+        commands.put(InternalCommand.ReportWrite.class, RetentionManager::onWriteReport);
+        commands.put(InternalCommand.CheckDueStreams.class, (check, replyTo, c) -> checkDueStreams(c));
         commands.put(InternalCommand.EraseDeletedNames.class, DeletedNameEraser::erase);
         commands.put(InternalCommand.WorkflowCall.class, this::executeCall);
         commands.put(InternalCommand.CallDone.class, (done, replyTo, c) -> {
             c.turn().mustSucceed();
             workflows.onCallDone(done, c);
         });
-        commands.check();
     }
 
     private void registerWorkflows() {
@@ -214,6 +277,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         workflows.register(Work.DeleteExpired.class, expiry);
         workflows.register(Work.SealStream.class, termination);
         workflows.register(Work.DeleteStream.class, termination);
+        workflows.register(Work.DeleteIfEmpty.class, emptyStreams);
         workflows.register(Work.ScaleStream.class, scale);
         workflows.register(Work.Commit.class, commit);
         workflows.register(Work.AdvanceStream.class, mirroring);
@@ -251,6 +315,15 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.execute(called.command(), replyTo, c);
     }
 
+    private void checkDueStreams(StreamsContext c) {
+        for (StreamName name : checks.beginDueChecks(c)) {
+            StreamData stream = Objects.requireNonNull(state.stream(name));
+            autoScaling.check(stream, c);
+            emptyStreams.check(stream, c);
+            retention.check(name, c);
+        }
+    }
+
     /** Runs everything unblocked in this turn: queued commands, pending work and steps without calls. */
     private void runReady(StreamsContext c) {
         do {
@@ -275,6 +348,10 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         if (stream != null && stream.work != null) {
             // A commit was requested during other work. It starts when that work completes.
             return;
+        }
+        if (stream != null) {
+            RetentionManager.onChanged(key.stream(), c);
+            emptyStreams.schedule(stream, c);
         }
         boolean wasCommit = committedLast.remove(key.stream());
         if (stream != null && !wasCommit && beginCommit(stream, c)) {
@@ -327,13 +404,50 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         }
     }
 
+    @Override
+    public void checkRowsLoaded(int type, ByteBuf body) {
+        StreamName stream;
+        try {
+            stream = Row.streamOf(RowCodec.read(body));
+        } catch (LogException e) {
+            // Recovery reports the record when it applies it.
+            return;
+        }
+        if (stream != null) {
+            state.cache.requireLoaded(List.of(stream));
+        }
+    }
+
+    @Override
+    public LayeredState rows() {
+        return state.keyed;
+    }
+
+    @Override
+    public boolean changesManyRows(StreamCommand command) {
+        return command instanceof StreamCommand.CreateStream
+                || command instanceof StreamCommand.CreateStreamOnAppend
+                || command instanceof InternalCommand.CheckDueStreams;
+    }
+
+    @Override
+    public void trim() {
+        evict(Integer.MAX_VALUE, 0);
+    }
+
+    @Override
+    public boolean writeRows() {
+        return state.cache.prepareCheckpoint();
+    }
+
     private static LogException corrupt(String message) {
         return new LogException(LogException.Kind.CORRUPT, message);
     }
 
-    /** Writes a version byte followed by all rows. */
+    /** Writes a version byte followed by all rows except those of idle streams. */
     @Override
     public void snapshot(ByteBuf out) {
+        state.cache.writeAll();
         int start = out.writerIndex();
         out.ensureWritable(snapshotBytes);
         out.writeByte(SNAPSHOT_VERSION);
@@ -361,6 +475,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         c.put(new OwnerRow(Math.max(state.owner() + 1, turn.epoch())));
         workflows.initialize(state.owner(), turn.random().nextLong() >>> 2);
         scopes.createSystemScope(options, c);
+        checks.recovered(c.now());
         for (ScopeData scope : state.scopes.values()) {
             String name = scope.row.scope();
             if (scope.work != null) {
@@ -369,29 +484,33 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
             scope.groupWork.keySet().forEach(g -> workflows.start(new Subject.OfGroup(name, g)));
             renewal.recovered(scope, c);
             scope.tableWork.keySet().forEach(t -> workflows.start(new Subject.OfTable(name, t)));
-            for (StreamData stream : scope.streams.values()) {
-                transactions.recovered(stream, c);
-                emission.recovered(stream, c);
-                watermarks.recovered(stream, c);
-                autoScaling.recovered(stream, c);
-                if (stream.work == null) {
-                    released.add(new Subject.OfStream(stream.name()));
-                } else {
-                    workflows.start(new Subject.OfStream(stream.name()));
-                }
+        }
+        for (StreamData stream : state.cache.residentStreams()) {
+            transactions.recovered(stream, c);
+            emission.recovered(stream, c);
+            watermarks.recovered(stream, c);
+            autoScaling.recovered(stream, c);
+            if (stream.work == null) {
+                released.add(new Subject.OfStream(stream.name()));
+            } else {
+                workflows.start(new Subject.OfStream(stream.name()));
             }
         }
         runReady(c);
+        // After an upgrade, an earlier switch would log the due times of all streams in this turn.
+        enablePagingIfAllowed(c);
     }
 
     @Override
     public void tick(Turn<StreamCommand, StreamReply> turn) {
         StreamsContext c = context(turn);
+        enablePagingIfAllowed(c);
+        evict(EVICTION_CHECKS_PER_TICK, turn.now());
         quota.report(state.completed.bytes());
         waiters.tick(turn);
         transactions.tick(c);
         commit.tick(c);
-        retention.tick(c);
+        checks.tick(c);
         watermarks.tick(c);
         workflows.tick(c);
         autoScaling.tick(c);
@@ -417,6 +536,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     @Override
     public void lost(String reason) {
         quota.close();
+        cacheShare.close();
         waiters.onPartitionLost(reason);
         transactions.onPartitionLost(reason);
     }

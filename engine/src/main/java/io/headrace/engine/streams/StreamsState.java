@@ -2,39 +2,27 @@
 package io.headrace.engine.streams;
 
 import io.headrace.engine.calls.CallOrder;
-import io.headrace.engine.dispatch.TypeTable;
+import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.streams.Row.CallerRow;
-import io.headrace.engine.streams.Row.ColdRow;
-import io.headrace.engine.streams.Row.CommitNumbersRow;
 import io.headrace.engine.streams.Row.CompletedRow;
-import io.headrace.engine.streams.Row.ConfigurationRow;
 import io.headrace.engine.streams.Row.CounterRow;
-import io.headrace.engine.streams.Row.EpochRow;
 import io.headrace.engine.streams.Row.GroupRow;
-import io.headrace.engine.streams.Row.HistoryStartRow;
-import io.headrace.engine.streams.Row.MarkRow;
-import io.headrace.engine.streams.Row.MirrorRow;
 import io.headrace.engine.streams.Row.OwnerRow;
 import io.headrace.engine.streams.Row.RetiredRow;
 import io.headrace.engine.streams.Row.RetiredTableRow;
-import io.headrace.engine.streams.Row.SampleRow;
 import io.headrace.engine.streams.Row.ScopeRow;
-import io.headrace.engine.streams.Row.SealedSizesRow;
 import io.headrace.engine.streams.Row.StreamRow;
 import io.headrace.engine.streams.Row.SubscriberRow;
 import io.headrace.engine.streams.Row.TableRow;
-import io.headrace.engine.streams.Row.TransactionRow;
-import io.headrace.engine.streams.Row.TruncationRow;
-import io.headrace.engine.streams.Row.VerdictRow;
 import io.headrace.engine.streams.Row.WorkRow;
-import io.headrace.engine.streams.Row.WriterRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.StreamName;
-import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -46,16 +34,17 @@ final class StreamsState {
     final NavigableMap<String, ScopeData> scopes = new TreeMap<>();
     final TransactionOutcomeCache completed = new TransactionOutcomeCache();
 
-    /** Streams with a retention policy. */
-    final StreamSchedule retentionSchedule = new StreamSchedule();
+    final LayeredState keyed = new LayeredState();
+    final StreamRows streamRows = new StreamRows(keyed);
+    final StreamCache cache = new StreamCache(streamRows);
 
-    /** Estimated heap size of all rows. */
-    final StateSizeEstimator size = new StateSizeEstimator();
+    /** Estimated heap size of the rows that are not part of a stream. */
+    private final StateSizeEstimator size = new StateSizeEstimator();
 
     final RetiredSegmentNumbers retired = new RetiredSegmentNumbers();
     final RetiredSegmentNumbers retiredTables = new RetiredSegmentNumbers();
 
-    private final TypeTable<Row, RowHandler> handlers = new TypeTable<>(Row.class);
+    private final Map<Class<?>, RowHandler> handlers = new HashMap<>();
 
     /** Keyed by stream name, then by subscriber. The stream and its scope need not exist. */
     private final Map<StreamName, SortedMap<String, SubscriberRow>> subscribers = new TreeMap<>();
@@ -69,10 +58,29 @@ final class StreamsState {
         return scopes.get(scope);
     }
 
+    /**
+     * Returns a stream, or null if it does not exist. It must be in memory: resident, the subject of a running workflow, or
+     * loaded in this turn. Loading it here would hide mistakes until the row is not cached either.
+     */
     @Nullable
     StreamData stream(StreamName name) {
-        ScopeData scope = scopes.get(name.scope());
-        return scope == null ? null : scope.streams.get(name.stream());
+        StreamEntry entry = cache.find(name);
+        if (entry == null) {
+            throw new IllegalStateException("stream " + name + " has not been loaded");
+        }
+        return entry.get(name);
+    }
+
+    /** Returns a stream, or null if it does not exist or is not in memory. */
+    @Nullable
+    StreamData cachedStream(StreamName name) {
+        StreamEntry entry = cache.find(name);
+        return entry == null ? null : entry.get(name);
+    }
+
+    /** Returns the estimated heap usage of the state that cannot be evicted, in bytes. */
+    long residentBytes() {
+        return size.bytes() + cache.residentBytes();
     }
 
     /** Returns the subscriptions to a stream name, keyed by subscriber. The stream need not exist. */
@@ -131,64 +139,23 @@ final class StreamsState {
 
     StreamsState() {
         register(ScopeRow.class, this::putScope, this::removeScope);
-        register(StreamRow.class, this::putStream, this::removeStream);
-        register(ConfigurationRow.class, this::configure);
-        register(EpochRow.class, r -> updateAndReserve(r.name(), stream -> stream.graph.add(r.epoch())));
-        register(HistoryStartRow.class, this::expireHistory);
-        register(SealedSizesRow.class, r -> {
-            StreamData stream = requireStream(r.name());
-            size.subtract(stream.sizeRows.put(r.epoch(), r));
-            stream.sealedSizes.putAll(r.sizes());
+        register(Row.PagingRow.class, r -> cache.enablePaging());
+        register(Row.StreamCountRow.class, r -> {
+            ScopeData scope = requireScope(r.scope());
+            scope.allStreams = r.all();
+            scope.userStreams = r.user();
         });
-        register(TruncationRow.class, r -> {
-            StreamData stream = requireStream(r.name());
-            size.subtract(stream.truncation);
-            stream.truncation = r;
+        register(Row.ScopeConfigurationRow.class, r -> {
+            ScopeData scope = requireScope(r.scope());
+            size.subtract(scope.configurationRow);
+            scope.configurationRow = r;
         });
         register(WorkRow.class, r -> setWork(r.subject(), r.work()), r -> setWork(r.subject(), null));
-        register(
-                TransactionRow.class,
-                r -> {
-                    StreamData stream = requireStream(r.name());
-                    size.subtract(stream.transactions.get(r.id()));
-                    stream.put(r);
-                },
-                r -> {
-                    StreamData stream = requireStream(r.name());
-                    size.subtract(stream.transactions.get(r.id()));
-                    stream.remove(r.id());
-                });
-        registerMap(CommitNumbersRow.class, r -> requireStream(r.name()).numbers, CommitNumbersRow::owner);
         register(CompletedRow.class, completed::put, completed::remove);
         register(CounterRow.class, r -> nextTransaction = r.next());
         registerMap(GroupRow.class, r -> requireScope(r.scope()).groups, GroupRow::group);
         registerMap(TableRow.class, r -> requireScope(r.scope()).tables, TableRow::table);
         register(SubscriberRow.class, this::putSubscriber, this::removeSubscriber);
-        register(
-                SampleRow.class,
-                r -> updateAndReserve(r.name(), stream -> stream.samples.put(r)),
-                r -> updateAndReserve(r.name(), stream -> stream.samples.remove(r.atMillis())));
-        registerMap(ColdRow.class, r -> requireStream(r.name()).cold, ColdRow::segmentId);
-        registerMap(WriterRow.class, r -> requireStream(r.name()).writers, WriterRow::writer);
-        register(MarkRow.class, r -> {
-            StreamData stream = requireStream(r.name());
-            size.subtract(stream.mark);
-            stream.mark = r;
-        });
-        register(
-                MirrorRow.class,
-                r -> {
-                    StreamData stream = requireStream(r.name());
-                    if (stream.mirror != null) {
-                        size.subtract(r);
-                    }
-                    stream.mirror = r.mirror();
-                },
-                r -> {
-                    size.subtract(r);
-                    requireStream(r.name()).mirror = null;
-                });
-        register(VerdictRow.class, r -> size.subtract(requireStream(r.name()).put(r)));
         register(RetiredRow.class, r -> retired.put(r.name(), r.nextNumber()), r -> retired.evict(r.name()));
         register(
                 RetiredTableRow.class,
@@ -196,14 +163,13 @@ final class StreamsState {
                 r -> retiredTables.evict(new StreamName(r.scope(), r.table())));
         register(OwnerRow.class, r -> owner = r.number());
         register(CallerRow.class, r -> calls.put(r.slot(), r.caller(), r.owner(), r.progress()));
-        handlers.check();
     }
 
     private <R extends Row> void register(Class<R> type, Consumer<R> put, Consumer<R> remove) {
         handlers.put(type, new RowHandler(row -> put.accept(type.cast(row)), row -> remove.accept(type.cast(row))));
     }
 
-    /** Registers a row type that is only ever replaced, or removed together with its scope or stream. */
+    /** Registers a row type that is only ever replaced, or removed together with its scope. */
     private <R extends Row> void register(Class<R> type, Consumer<R> put) {
         register(type, put, row -> {
             throw new IllegalStateException("row type does not support removal: " + row);
@@ -217,16 +183,61 @@ final class StreamsState {
                 row -> size.subtract(map.apply(row).remove(key.apply(row))));
     }
 
+    /** @throws NotInMemory before any change, if the row's stream must be loaded first */
     void put(Row row) {
+        StreamName stream = Row.streamOf(row);
+        if (stream != null) {
+            updateStream(stream, entry -> {
+                hasLayoutChanged |= changesLayout(row, entry.get(stream));
+                entry.put(stream, row);
+            });
+            return;
+        }
         hasLayoutChanged |= row instanceof GroupRow;
         if (!(row instanceof WorkRow)) {
             size.add(row);
         }
-        handlers.get(row).put.accept(row);
+        handlerOf(row).put.accept(row);
     }
 
+    /** @throws NotInMemory before any change, if the row's stream must be loaded first */
     void remove(Row row) {
-        handlers.get(row).remove.accept(row);
+        StreamName stream = Row.streamOf(row);
+        if (stream == null) {
+            handlerOf(row).remove.accept(row);
+            return;
+        }
+        updateStream(stream, entry -> entry.remove(stream, row));
+        if (row instanceof StreamRow) {
+            // Subscriber positions are invalid once the stream is deleted. The deletion workflow logs the subscriptions
+            // again without positions.
+            List.copyOf(subscribers(stream).values()).forEach(this::removeSubscriber);
+        }
+    }
+
+    private RowHandler handlerOf(Row row) {
+        return Objects.requireNonNull(handlers.get(row.getClass()));
+    }
+
+    private static boolean changesLayout(Row row, @Nullable StreamData existing) {
+        return existing != null
+                && row instanceof StreamRow next
+                && (existing.row.state() != next.state() || existing.row.currentEpoch() != next.currentEpoch());
+    }
+
+    private void updateStream(StreamName name, Consumer<StreamEntry> update) {
+        StreamEntry entry = cache.load(name);
+        StreamRows.Indexed before = StreamRows.Indexed.of(entry, name);
+        update.accept(entry);
+        StreamRows.Indexed after = StreamRows.Indexed.of(entry, name);
+        streamRows.updateIndexes(name, before, after);
+        cache.onChanged(entry);
+        if (before.exists() != after.exists()) {
+            int change = after.exists() ? 1 : -1;
+            ScopeData scope = requireScope(name.scope());
+            scope.allStreams += change;
+            scope.userStreams += name.isUserStream() ? change : 0;
+        }
     }
 
     private void putScope(ScopeRow row) {
@@ -243,36 +254,7 @@ final class StreamsState {
         ScopeData scope = scopes.remove(row.scope());
         if (scope != null) {
             forEachRow(scope, size::subtract);
-            scope.streams.values().forEach(stream -> size.reserve(stream, 0));
         }
-    }
-
-    private void putStream(StreamRow row) {
-        StreamData existing = stream(row.name());
-        if (existing == null) {
-            StreamData created = new StreamData(row);
-            requireScope(row.name().scope()).streams.put(row.name().stream(), created);
-            size.add(new ConfigurationRow(row.name(), created.configuration));
-        } else {
-            hasLayoutChanged |=
-                    existing.row.state() != row.state() || existing.row.currentEpoch() != row.currentEpoch();
-            size.subtract(existing.row);
-            existing.row = row;
-        }
-    }
-
-    private void removeStream(StreamRow row) {
-        ScopeData scope = requireScope(row.name().scope());
-        StreamData stream = scope.streams.remove(row.name().stream());
-        if (stream != null) {
-            scope.untag(stream);
-            forEachRow(stream, size::subtract);
-            size.reserve(stream, 0);
-        }
-        retentionSchedule.set(row.name(), false);
-        // Subscriber positions are invalid once the stream is deleted. The deletion workflow logs the subscriptions
-        // again without positions.
-        List.copyOf(subscribers(row.name()).values()).forEach(this::removeSubscriber);
     }
 
     private void putSubscriber(SubscriberRow row) {
@@ -287,58 +269,9 @@ final class StreamsState {
         });
     }
 
-    private void configure(ConfigurationRow row) {
-        ScopeData scope = requireScope(row.name().scope());
-        StreamData stream = requireStream(row.name());
-        scope.untag(stream);
-        size.subtract(new ConfigurationRow(row.name(), stream.configuration));
-        stream.configuration = row.configuration();
-        scope.tag(stream);
-        retentionSchedule.set(row.name(), row.configuration().retention() != null);
-        if (row.configuration().retention() == null) {
-            stream.samples.clear();
-        }
-        reserveSamples(stream);
-    }
-
-    private void updateAndReserve(StreamName name, Consumer<StreamData> update) {
-        StreamData stream = requireStream(name);
-        update.accept(stream);
-        reserveSamples(stream);
-    }
-
-    private void reserveSamples(StreamData stream) {
-        boolean isSampled = stream.configuration.retention() != null && stream.graph.size() > 0;
-        size.reserve(
-                stream,
-                isSampled
-                        ? stream.samples.reservedBytes(
-                                stream.graph.last().segments().size())
-                        : 0);
-    }
-
-    private void expireHistory(HistoryStartRow row) {
-        StreamData stream = requireStream(row.name());
-        stream.graph.expireBefore(row.epoch()).stream()
-                .filter(epoch -> epoch.number() > 0)
-                .forEach(epoch -> size.subtract(new EpochRow(row.name(), epoch)));
-        Collection<SealedSizesRow> expired =
-                stream.sizeRows.headMap(row.epoch(), true).values();
-        for (SealedSizesRow sizes : expired) {
-            size.subtract(sizes);
-            sizes.sizes().keySet().forEach(stream.sealedSizes::remove);
-        }
-        expired.clear();
-    }
-
     private void setWork(Subject subject, @Nullable Work work) {
         acceptWork(subject, work(subject), size::subtract);
-        if (subject instanceof Subject.OfStream s) {
-            StreamData stream = stream(s.stream());
-            if (stream != null) {
-                stream.work = work;
-            }
-        } else if (subject instanceof Subject.OfGroup s) {
+        if (subject instanceof Subject.OfGroup s) {
             requireScope(s.scope()).groupWork.compute(s.group(), (g, w) -> work);
         } else if (subject instanceof Subject.OfTable s) {
             requireScope(s.scope()).tableWork.compute(s.table(), (t, w) -> work);
@@ -348,7 +281,7 @@ final class StreamsState {
         acceptWork(subject, work(subject), size::add);
     }
 
-    /** Visits all rows in an order suitable for restoring them with {@link #put}. */
+    /** Visits all rows except those of idle streams, in an order suitable for restoring them with {@link #put}. */
     void forEachRow(Consumer<Row> consumer) {
         consumer.accept(new CounterRow(nextTransaction));
         if (owner > 0) {
@@ -360,7 +293,14 @@ final class StreamsState {
         retiredTables.forEach((name, next) -> consumer.accept(new RetiredTableRow(name.scope(), name.stream(), next)));
         completed.forEachRow(consumer);
         scopes.values().forEach(scope -> forEachRow(scope, consumer));
+        cache.residentStreams().forEach(stream -> stream.forEachRow(consumer));
         subscribers.values().forEach(rows -> rows.values().forEach(consumer));
+        if (cache.isPaged()) {
+            // These come last: restoring the resident streams must not read keyed rows, and changes the counts.
+            scopes.forEach((name, scope) ->
+                    consumer.accept(new Row.StreamCountRow(name, scope.allStreams, scope.userStreams)));
+            consumer.accept(new Row.PagingRow());
+        }
     }
 
     private static void forEachRow(ScopeData scope, Consumer<Row> consumer) {
@@ -371,36 +311,9 @@ final class StreamsState {
         scope.groupWork.forEach((g, w) -> acceptWork(new Subject.OfGroup(name, g), w, consumer));
         scope.tables.values().forEach(consumer);
         scope.tableWork.forEach((t, w) -> acceptWork(new Subject.OfTable(name, t), w, consumer));
-        scope.streams.values().forEach(stream -> forEachRow(stream, consumer));
-    }
-
-    private static void forEachRow(StreamData stream, Consumer<Row> consumer) {
-        StreamName name = stream.name();
-        consumer.accept(stream.row);
-        consumer.accept(new ConfigurationRow(name, stream.configuration));
-        if (stream.mirror != null) {
-            consumer.accept(new MirrorRow(name, stream.mirror));
+        if (scope.configurationRow != null) {
+            consumer.accept(scope.configurationRow);
         }
-        if (stream.graph.first() > 0) {
-            consumer.accept(new EpochRow(name, stream.graph.origin()));
-            consumer.accept(new HistoryStartRow(name, stream.graph.first()));
-        }
-        stream.graph.epochs().forEach(epoch -> consumer.accept(new EpochRow(name, epoch)));
-        stream.sizeRows.values().forEach(consumer);
-        if (stream.truncation != null) {
-            consumer.accept(stream.truncation);
-        }
-        acceptWork(new Subject.OfStream(name), stream.work, consumer);
-        stream.transactions.values().forEach(consumer);
-        stream.numbers.values().forEach(consumer);
-
-        stream.samples.rows().forEach(consumer);
-        stream.cold.values().forEach(consumer);
-        stream.writers.values().forEach(consumer);
-        if (stream.mark != null) {
-            consumer.accept(stream.mark);
-        }
-        stream.verdicts.values().forEach(consumer);
     }
 
     private static void acceptWork(Subject subject, @Nullable Work work, Consumer<Row> consumer) {
@@ -415,14 +328,6 @@ final class StreamsState {
             throw new IllegalStateException("row refers to missing scope " + name);
         }
         return scope;
-    }
-
-    private StreamData requireStream(StreamName name) {
-        StreamData stream = stream(name);
-        if (stream == null) {
-            throw new IllegalStateException("row refers to missing stream " + name);
-        }
-        return stream;
     }
 
     /** Returns whether a stream was created, scaled or sealed, or a group was configured, since the last call. */

@@ -45,6 +45,7 @@ final class SubscriptionManager {
                     command.groupId(),
                     command.generation(),
                     stream == null ? StreamCut.UNBOUNDED : startPosition(stream, command.start())));
+            RetentionManager.onChanged(command.stream(), c);
         }
         c.reply(replyTo, UpdateSubscriberStatus.SUCCESS);
     }
@@ -79,6 +80,7 @@ final class SubscriptionManager {
         SubscriberRow existing = c.state().subscribers(command.stream()).get(command.subscriber());
         if (existing != null && existing.groupId().equals(command.groupId())) {
             c.remove(existing);
+            RetentionManager.onChanged(command.stream(), c);
         }
         c.reply(replyTo, UpdateSubscriberStatus.SUCCESS);
     }
@@ -106,6 +108,7 @@ final class SubscriptionManager {
             }
             if (!next.equals(existing)) {
                 c.put(next);
+                RetentionManager.onChanged(command.stream(), c);
             }
             c.reply(replyTo, UpdateSubscriberStatus.SUCCESS);
         }

@@ -35,6 +35,7 @@ final class TerminalReplies {
             entry(SegmentCommand.CreateMirrored.class, CREATED),
             entry(SegmentCommand.CreateTable.class, CREATED),
             entry(SegmentCommand.MergeBatch.class, Set.of(SegmentReply.Merged.class)),
+            entry(SegmentCommand.SealAtLength.class, orNoSuchSegment(SegmentReply.Info.class)),
             entry(SegmentCommand.GetInfo.class, orNoSuchSegment(SegmentReply.Info.class)),
             entry(SegmentCommand.GetOffsetAtTime.class, orNoSuchSegment(SegmentReply.OffsetAtTime.class)),
             entry(SegmentCommand.GetTimeOfOffset.class, orNoSuchSegment(SegmentReply.TimeOfOffset.class)),
@@ -80,6 +81,9 @@ final class TerminalReplies {
 
     /** @throws IllegalArgumentException if the command is not used by any workflow */
     static boolean isTerminal(StreamCommand command, StreamReply reply) {
+        if (command instanceof StreamCommand.ListStreams) {
+            return reply instanceof StreamReply.NamePage;
+        }
         Set<StreamReply> replies = BY_STREAM_COMMAND.get(command.getClass());
         if (replies == null) {
             throw new IllegalArgumentException("unsupported workflow call: " + command.getClass());

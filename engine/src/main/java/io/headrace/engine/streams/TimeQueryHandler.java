@@ -58,7 +58,7 @@ final class TimeQueryHandler implements Workflow {
         } else if (running.size() >= MAX_RUNNING) {
             c.fail(replyTo, Code.RESOURCE_EXHAUSTED, "too many pending time queries; retry later");
         } else {
-            Subject subject = new Subject.OfTimeQuery(++lastQueryId);
+            Subject subject = new Subject.OfTimeQuery(query.stream(), ++lastQueryId);
             running.put(subject, createPendingQuery(query, stream));
             c.park(subject, Event.QUERY_COMPLETED, replyTo);
             c.start(subject);

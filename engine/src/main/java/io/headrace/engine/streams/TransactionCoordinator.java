@@ -81,6 +81,9 @@ final class TransactionCoordinator implements Workflow {
             c.fail(replyTo, Code.INTERNAL, "stream " + command.stream() + " is being created");
         } else if (stream.isSealed() || stream.state() == StreamState.SEALING) {
             c.fail(replyTo, Code.INVALID_ARGUMENT, "stream " + command.stream() + " is sealed");
+        } else if (stream.work instanceof Work.DeleteIfEmpty) {
+            // The segment may already be sealed, and could then not receive a commit.
+            c.enqueue(new Subject.OfStream(stream.name()), command, replyTo);
         } else if (lease < MIN_LEASE_MILLIS || lease > options.leaseMillis()) {
             c.fail(
                     replyTo,

@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -118,5 +119,10 @@ final class TransactionOutcomeCache {
 
     void forEachRow(Consumer<Row> consumer) {
         all.values().forEach(consumer);
+    }
+
+    /** Returns the streams that have outcomes. */
+    Set<StreamName> streams() {
+        return streams.keySet();
     }
 }

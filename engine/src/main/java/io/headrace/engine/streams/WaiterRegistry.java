@@ -185,7 +185,9 @@ final class WaiterRegistry {
             ReplyTo<? super StreamReply> replyTo,
             Turn<StreamCommand, StreamReply> turn) {
         long size = estimateBytes(command);
-        if (queued(subject) >= MAX_QUEUE || queuedBytes + size > MAX_QUEUED_BYTES) {
+        // All readers of a stream may open its mark stream at once, while that is being created.
+        boolean isMark = subject instanceof Subject.OfStream key && key.stream().isMark();
+        if ((queued(subject) >= MAX_QUEUE && !isMark) || queuedBytes + size > MAX_QUEUED_BYTES) {
             turn.replyConfirmed(replyTo, overflowReply);
             return;
         }

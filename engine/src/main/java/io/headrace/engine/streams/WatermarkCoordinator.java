@@ -101,6 +101,7 @@ final class WatermarkCoordinator {
         }
         if (stream.writers.isEmpty()) {
             beginPeriod(stream.name(), c);
+            StreamCreation.createDeferredMark(stream, c);
         }
         c.put(new WriterRow(stream.name(), writer, timestamp, position, true));
         return NoteTimestampStatus.SUCCESS;
@@ -134,7 +135,7 @@ final class WatermarkCoordinator {
             }
             StreamName name = next.getKey();
             due.remove(name);
-            StreamData stream = c.state().stream(name);
+            StreamData stream = c.state().cachedStream(name);
             if (stream != null && isReady(stream)) {
                 checked += stream.writers.size();
                 evaluate(stream, c);

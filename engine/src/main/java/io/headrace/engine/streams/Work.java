@@ -9,11 +9,12 @@ import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.epochs.Transition;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** An operation in progress, persisted with its next step until it completes. Steps are idempotent. */
 sealed interface Work {
 
-    /** Creates the segments of epoch 0 and the mark stream. */
+    /** Creates the segments of epoch 0 and, unless it is deferred, the mark stream. */
     @TypeId(1)
     record CreateStream() implements Work {}
 
@@ -100,8 +101,18 @@ sealed interface Work {
     @TypeId(19)
     record DeleteExpired(List<Long> segmentIds) implements Work {}
 
+    /** Seals a stream's only segment if it has no data, and then deletes the stream. */
+    @TypeId(20)
+    record DeleteIfEmpty() implements Work {}
+
     /** The target of a work item. At most one work item runs per subject. */
     sealed interface Subject {
+
+        /** Returns the stream that must stay in memory during the work, or null if there is none. */
+        default @Nullable StreamName stream() {
+            return null;
+        }
+
         @TypeId(1)
         record OfStream(StreamName stream) implements Subject {}
 
@@ -118,7 +129,7 @@ sealed interface Work {
         record OfSubscriptions(String scope, String group) implements Subject {}
 
         /** A time query awaiting segment replies; see {@link TimeQueryHandler}. Not durable. */
-        record OfTimeQuery(long number) implements Subject {}
+        record OfTimeQuery(StreamName stream, long number) implements Subject {}
 
         @TypeId(2)
         record OfGroup(String scope, String group) implements Subject {}

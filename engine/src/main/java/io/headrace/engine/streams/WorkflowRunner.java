@@ -14,6 +14,7 @@ import io.headrace.engine.streams.api.InternalCommand.CallDone;
 import io.headrace.engine.streams.api.SegmentCallSender;
 import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
 import java.util.ArrayList;
@@ -63,6 +64,10 @@ final class WorkflowRunner {
     private final Map<Rank, Lane> lanes = new EnumMap<>(Rank.class);
     private final Map<Long, Run> runs = new LinkedHashMap<>();
     private final Map<Subject, Run> bySubject = new HashMap<>();
+
+    /** The number of waiting and running steps, by the name of their {@link StreamEntry}. */
+    private final Map<StreamName, Integer> stepsByEntry = new HashMap<>();
+
     private final WorkflowCallTracker toSegments;
     private final WorkflowCallTracker toStreams;
     private long lastRun;
@@ -146,6 +151,7 @@ final class WorkflowRunner {
         final Workflow workflow;
         final List<Call> calls;
         final List<@Nullable SegmentReply> replies;
+        final List<StreamReply> streamReplies = new ArrayList<>();
         final boolean[] completed;
         final int[] attempts;
         /** The sequence numbers of the calls sent so far. */
@@ -200,9 +206,21 @@ final class WorkflowRunner {
 
     /** Schedules the subject's current step to start at the end of this turn. */
     void start(Subject subject) {
-        if (!bySubject.containsKey(subject)) {
-            laneOf(subject).waiting.add(subject);
+        if (!bySubject.containsKey(subject) && laneOf(subject).waiting.add(subject)) {
+            countStep(subject, 1);
         }
+    }
+
+    private void countStep(Subject subject, int change) {
+        StreamName stream = subject.stream();
+        if (stream != null) {
+            stepsByEntry.merge(stream.withoutMark(), change, (a, b) -> a + b == 0 ? null : a + b);
+        }
+    }
+
+    /** Returns whether a step needs a {@link StreamEntry}. Steps cannot wait for it to be loaded again. */
+    boolean usesEntry(StreamName entry) {
+        return stepsByEntry.containsKey(entry);
     }
 
     boolean isRunning(Subject subject) {
@@ -223,19 +241,21 @@ final class WorkflowRunner {
     private void runNext(Lane lane, StreamsContext context) {
         Subject subject = lane.waiting.iterator().next();
         lane.waiting.remove(subject);
+        countStep(subject, -1);
         Workflow workflow = workflowOf(subject, context.state());
         if (workflow == null) {
             return;
         }
         List<Call> calls = workflow.calls(subject, context);
         if (calls.isEmpty()) {
-            workflow.onStepCompleted(subject, new CallResults(List.of(), List.of()), context);
+            workflow.onStepCompleted(subject, new CallResults(List.of(), List.of(), List.of()), context);
             return;
         }
         Run run = new Run(++lastRun, subject, workflow, calls);
         lane.running++;
         runs.put(run.id, run);
         bySubject.put(subject, run);
+        countStep(subject, 1);
         send(run, context);
     }
 
@@ -262,6 +282,9 @@ final class WorkflowRunner {
         complete(run, index);
         run.completed[index] = true;
         run.replies.set(index, segmentReply);
+        if (streamReply != null) {
+            run.streamReplies.add(streamReply);
+        }
         run.remaining--;
         run.inFlight--;
         if (run.remaining > 0) {
@@ -269,8 +292,10 @@ final class WorkflowRunner {
         } else {
             runs.remove(run.id);
             bySubject.remove(run.subject);
+            countStep(run.subject, -1);
             removeFromLane(run);
-            run.workflow.onStepCompleted(run.subject, new CallResults(run.calls, run.replies), context);
+            run.workflow.onStepCompleted(
+                    run.subject, new CallResults(run.calls, run.replies, run.streamReplies), context);
         }
     }
 

@@ -7,7 +7,13 @@
  * {@code api}, the segment history in {@code epochs}.
  *
  * <p>{@code StreamsMachine} executes commands. The durable state is {@code StreamsState}, which consists of {@code Row}s
- * serialized by {@code RowCodec}. The entire state is kept on the heap and written to every snapshot.
+ * serialized by {@code RowCodec}.
+ *
+ * <p><b>Paging.</b> An idle stream is one keyed row and a few index keys ({@code StreamRows}). A command first loads its
+ * stream into {@code StreamCache}, and is deferred if that needs the disk. Ticks, workflow steps and recovery cannot be
+ * deferred, so streams with unfinished work are <em>resident</em>: they stay in memory and in the snapshot, like scopes, reader
+ * groups and tables. A mark stream is stored with its stream, and is created on first use. During a rolling upgrade from
+ * 0.3.0, all streams are resident; that version ignores the indexes, and restoring its snapshot rebuilds them.
  *
  * <p><b>Workflows.</b> A change that involves segments or other partitions is a {@code Work} item, stored as a row
  * until it completes. Its {@code Workflow} ({@code StreamCreation}, {@code ScaleWorkflow}, {@code StreamUpdate},
@@ -22,16 +28,15 @@
  * together with their inputs. A lost report is harmless because the next one replaces it. The exception is an idle
  * segment, which is reported only once: it is therefore marked durably, and a new segment owner reports it again.
  *
- * <p><b>Periodic tasks.</b> Streams with a retention policy are processed once per period, each at an offset derived
- * from its name ({@code ScheduleCursor}). This spreads thousands of streams over the period and lets a new owner resume
- * without stored state. Idle streams add no overhead.
+ * <p><b>Periodic tasks.</b> {@code CheckScheduler} follows an index of streams by due time. A stream with a retention
+ * policy is due once per period while it is written, and otherwise when data expires. Its segments report new writes.
+ * Reports can be lost, so it is also checked after 48 periods. {@code EmptyStreamExpiry} uses the same index.
  *
  * <ul>
  *   <li><b>Retention</b> fetches the segment lengths of a stream and stores them as a sample. It truncates at an older
  *       sample, or at the lower bound of the subscriber positions. A subscribed reader group retains data from its
  *       start position onwards. {@code RetentionCutSelector} and {@code LowerBound} are pure functions. Retention also
- *       applies to sealed streams. A stream has at most 32 samples ({@code RetentionSamples}), whose heap is reserved when
- *       the policy is set.
+ *       applies to sealed streams. A stream has at most 32 samples ({@code RetentionSamples}).
  *   <li><b>Watermarks</b> are computed from the timestamps that writers report ({@code WatermarkRule} and
  *       {@code UpperBound}, both pure functions). A watermark is logged with the end offset of the mark stream, then
  *       appended at that offset. The offset also serves as the writer's event number, which deduplicates a retry after
@@ -69,7 +74,7 @@
  * auto-scaling, retention and watermarks are suspended. The segments are released first; the suspended tasks then
  * resume from the copied state.
  *
- * <p><b>Memory.</b> Stream metadata may use half of the heap, summed over all {@code streams} partitions
+ * <p><b>Memory.</b> Resident state may use half of the heap, summed over all {@code streams} partitions
  * ({@code HeapQuota}). At 80% of that limit, new resources are rejected. At the limit, existing resources cannot grow
  * either: transactions, scaling and larger configurations are rejected. State that grows without requests yields
  * earlier: truncated history at 70%, and auto-scaling at 95%. Requests that free memory are always accepted,

@@ -6,6 +6,7 @@ import static io.headrace.engine.segments.SegmentsTestRig.WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
+import io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -191,5 +192,17 @@ class SegmentLifecycleTest {
         rig.append("s", 1, "x");
         assertThat(other.text()).isEqualTo("x");
         rig.execute(new SegmentCommand.Disconnected(99));
+    }
+
+    @Test
+    void sealsAtLengthOnlyIfNothingWasAppended() {
+        String segment = "scope/conditional/0.#epoch.0";
+        rig.get(new SegmentCommand.Create(segment, 0, 0, 0));
+        rig.get(new SegmentCommand.AppendAt(segment, new UUID(1, 1), 0, Unpooled.wrappedBuffer(new byte[3])));
+
+        assertThat(rig.get(new SegmentCommand.SealAtLength(segment, 0)))
+                .isEqualTo(new SegmentReply.Info(false, rig.now, 3, 0));
+        assertThat(rig.get(new SegmentCommand.SealAtLength(segment, 3)))
+                .isEqualTo(new SegmentReply.Info(true, rig.now, 3, 0));
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.headrace.codecs.name.SegmentName;
 import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -272,5 +273,18 @@ class SegmentLoadReportingTest {
         assertThat(idleLoad).isEqualTo(SegmentLoad.idle(2, 20 * MINUTE, idleLoad.atMillis()));
         write(A, 5 * MINUTE, 1, 1);
         assertThat(rig.reports).filteredOn(report -> report.segment().equals(B)).hasSize(1);
+    }
+
+    @Test
+    void reportsFirstWriteOfEachIntervalWithoutScalingPolicy() {
+        List<String> written = new ArrayList<>();
+        rig.machine.setWriteListener(MINUTE, written::add);
+        open(A, 0);
+        write(A, 90_000, 1, 10);
+        advanceTime(10 * MINUTE);
+        assertThat(written).containsExactly(A, A);
+
+        append(A, 1, 10);
+        assertThat(written).hasSize(3);
     }
 }

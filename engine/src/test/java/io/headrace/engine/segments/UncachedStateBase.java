@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A state base that caches nothing. Every row must be loaded by an event loop task, and each load invokes the counter.
  */
-record UncachedStateBase(HeapBase rows, Queue<Runnable> loop, Runnable counter) implements StateBase {
+public record UncachedStateBase(HeapBase rows, Queue<Runnable> loop, Runnable counter) implements StateBase {
 
     @Override
     public byte @Nullable [] head(long map, byte[] key, int length) {

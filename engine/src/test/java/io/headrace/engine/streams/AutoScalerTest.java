@@ -36,6 +36,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests auto-scaling with a target rate of 10 events/s. */
 class AutoScalerTest {
@@ -48,7 +50,7 @@ class AutoScalerTest {
 
     /** Creates a stream with {@code segments} initial segments and a minimum of {@code min}. */
     private static StreamsHarness rig(int segments, int min) {
-        StreamsHarness rig = new StreamsHarness();
+        StreamsHarness rig = StreamsHarness.withCache(0, StreamsOptions.of(0, 1));
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(new StreamCommand.CreateStream(S, byEvents(segments)));
         if (min != segments) {
@@ -202,7 +204,7 @@ class AutoScalerTest {
 
     @Test
     void doesNotScaleFixedStream() {
-        StreamsHarness rig = new StreamsHarness();
+        StreamsHarness rig = StreamsHarness.withCache(0, StreamsOptions.of(0, 1));
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(createStream(S, 2));
         for (SegmentLoad load : List.of(hot(rig), low(rig), idle(rig))) {
@@ -243,9 +245,10 @@ class AutoScalerTest {
     }
 
     /** An idle segment is reported only once, so the merge must be retried without a new report. */
-    @Test
-    void postponesMergeUntilQuotaIsAvailable() {
-        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(40_000));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void postponesMergeUntilQuotaIsAvailable(boolean isEvicted) {
+        StreamsHarness rig = StreamsHarness.withCache(0, StreamsOptions.of(0, 1).withHeapBytes(40_000));
         StreamName other = new StreamName("s", "other");
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(new StreamCommand.CreateStream(S, byEvents(2)));
@@ -263,8 +266,12 @@ class AutoScalerTest {
                 .isEqualTo(Long.MAX_VALUE);
         rig.advanceTime(1_000);
         assertThat(current(rig, S)).containsExactly("0@0", "1@0");
+        if (isEvicted) {
+            rig.tickAfter(StreamCache.MAX_IDLE_MILLIS);
+            assertThat(rig.machine.state().cache.find(S)).isNull();
+        }
         transactions.forEach(id -> rig.execute(new StreamCommand.AbortTransaction(other, id)));
-        rig.advanceTime(1_000);
+        rig.advanceTime(isEvicted ? 31 * MINUTE : 1_000);
         assertThat(current(rig, S)).containsExactly("2@1");
     }
 

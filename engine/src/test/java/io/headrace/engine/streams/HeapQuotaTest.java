@@ -37,13 +37,14 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Tests which commands are rejected when the heap quota is exhausted. */
+/** Tests which commands are rejected when the heap quota is exhausted. Before an upgrade, idle streams fill it too. */
 class HeapQuotaTest {
     private static final UUID GROUP = new UUID(4, 4);
 
     /** Creates a partition with capacity for about twenty streams, containing one stream, reader group and table. */
     private static StreamsHarness rig() {
-        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(80_000));
+        StreamsHarness rig =
+                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withHeapBytes(80_000));
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(createStream(S, 1))).isEqualTo(CreateStreamStatus.SUCCESS);
         assertThat(rig.execute(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
@@ -99,8 +100,8 @@ class HeapQuotaTest {
         StateSizeEstimator size = new StateSizeEstimator();
         size.add(new Row.ScopeRow("s", GROUP, 0, false));
         StreamsBudgets budgets = StreamsBudgets.of(2 * size.bytes());
-        HeapQuota first = new HeapQuota(size, 0, budgets);
-        HeapQuota second = new HeapQuota(size, 1, budgets);
+        HeapQuota first = new HeapQuota(size::bytes, 0, budgets);
+        HeapQuota second = new HeapQuota(size::bytes, 1, budgets);
         assertThat(first.allowsCreation()).isTrue();
         second.report(0);
         assertThat(first.allowsGrowth()).isFalse();
@@ -182,7 +183,8 @@ class HeapQuotaTest {
 
     @Test
     void completesStartedWorkThatExceedsQuota() {
-        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));
+        StreamsHarness rig =
+                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withHeapBytes(1_500));
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(createGroup("g")))
                 .isInstanceOfSatisfying(ReaderGroupCreated.class, created -> assertThat(created.status())

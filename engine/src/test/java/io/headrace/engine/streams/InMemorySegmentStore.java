@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.netty.buffer.ByteBufUtil;
@@ -13,6 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +34,9 @@ final class InMemorySegmentStore {
     /** The write time assigned to appended events, for time queries. */
     long now;
 
+    LongSupplier modificationClock = () -> 0;
+    Consumer<String> writeListener = segment -> {};
+
     static final class Segment {
         final List<String> events = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
@@ -40,6 +46,7 @@ final class InMemorySegmentStore {
         int targetRate;
         int keyLength;
         long startOffset;
+        long lastModifiedMillis;
         boolean sealed;
 
         /** The mirror with exclusive write access, or null if unrestricted. */
@@ -75,6 +82,15 @@ final class InMemorySegmentStore {
         }
         get(name).events.addAll(List.of(events));
         recordWriteTimes(get(name));
+        onWritten(name);
+    }
+
+    private void onWritten(String name) {
+        long millis = modificationClock.getAsLong();
+        if (millis > get(name).lastModifiedMillis && !SegmentName.isTransactionSegment(name)) {
+            writeListener.accept(name);
+        }
+        get(name).lastModifiedMillis = millis;
     }
 
     private void recordWriteTimes(Segment segment) {
@@ -131,7 +147,11 @@ final class InMemorySegmentStore {
             return new SegmentReply.NoSuchSegment(name);
         }
         if (command instanceof SegmentCommand.GetInfo) {
-            return new SegmentReply.Info(segment.sealed, 0, segment.events.size(), segment.startOffset);
+            return new SegmentReply.Info(
+                    segment.sealed, segment.lastModifiedMillis, segment.events.size(), segment.startOffset);
+        } else if (command instanceof SegmentCommand.SealAtLength seal) {
+            segment.sealed |= segment.events.size() == seal.length();
+            return execute(new SegmentCommand.GetInfo(name));
         } else if (command instanceof SegmentCommand.Delete) {
             segments.remove(name);
             return SegmentReply.Ok.INSTANCE;
@@ -201,6 +221,7 @@ final class InMemorySegmentStore {
                 recordWriteTimes(segment);
                 lengths.add((long) segment.events.size());
             }
+            onWritten(name);
             return new SegmentReply.Merged(lengths);
         }
         throw new AssertionError("unexpected command: " + command);

@@ -19,6 +19,7 @@ import io.headrace.engine.streams.api.StreamReply.Outdated;
 import io.headrace.engine.streams.api.StreamReply.Subscribers;
 import io.headrace.engine.streams.api.StreamReply.SubscribersStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
+import io.headrace.engine.streams.api.StreamsOptions;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -27,9 +28,17 @@ import org.junit.jupiter.api.Test;
 class LateCallsTest {
     private static final UUID GROUP = new UUID(4, 4);
 
+    /** Before an upgrade, a workflow call creates each mark stream. */
+    private static StreamsHarness withMarkStream() {
+        StreamsHarness rig = StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1));
+        rig.execute(new StreamCommand.CreateScope("s"));
+        rig.execute(createStream(S, 1));
+        return rig;
+    }
+
     @Test
     void ignoresLateCreateAfterDeletion() {
-        StreamsHarness rig = withStream(1);
+        StreamsHarness rig = withMarkStream();
         WorkflowCall create = rig.streamCalls.stream()
                 .filter(call -> call.command() instanceof EnsureStream)
                 .findFirst()
@@ -44,7 +53,7 @@ class LateCallsTest {
 
     @Test
     void ignoresLateDeleteAfterRecreation() {
-        StreamsHarness rig = withStream(1);
+        StreamsHarness rig = withMarkStream();
         rig.execute(new StreamCommand.SealStream(S));
         rig.execute(new StreamCommand.DeleteStream(S));
         rig.execute(createStream(S, 1));
@@ -79,8 +88,7 @@ class LateCallsTest {
         rig.dropMessages = true;
         rig.submit(createStream(S, 1));
         rig.step();
-        rig.now += 30_000;
-        rig.step();
+        rig.tickAfter(30_000);
         List<SegmentCommand.WorkflowCall> creations = rig.segmentCalls.stream()
                 .filter(call -> call.segment().startsWith("s/a/"))
                 .toList();

@@ -74,15 +74,17 @@ class RetentionManagerTest {
     }
 
     @Test
-    void logsNothingForIdleStream() {
+    void doesNotPollIdleStream() {
         StreamsHarness rig = rig(1, RetentionPolicy.Type.TIME, 5_000, Long.MAX_VALUE);
         append(rig, segment(0, 0), 3);
         rig.advanceTime(9_000);
         assertThat(head(rig)).isEqualTo(cut(0, 3));
         assertThat(rig.rows(SampleRow.class)).isEmpty();
         int logged = rig.loggedRecords();
-        rig.advanceTime(60_000);
+        int executed = rig.store.executed;
+        rig.advanceTime(40_000);
         assertThat(rig.loggedRecords()).isEqualTo(logged);
+        assertThat(rig.store.executed).isEqualTo(executed);
     }
 
     @Test
@@ -239,8 +241,8 @@ class RetentionManagerTest {
     }
 
     @Test
-    void reservesHeapForSamplesWhenStreamIsCreated() {
-        StreamsHarness rig = new StreamsHarness(0, EACH_SECOND.withHeapBytes(500_000));
+    void reservesHeapForSamplesOfResidentStream() {
+        StreamsHarness rig = StreamsHarness.beforeUpgrade(EACH_SECOND.withHeapBytes(500_000));
         rig.execute(new StreamCommand.CreateScope("s"));
         StreamConfiguration month = withRetention(32, RetentionPolicy.Type.TIME, 1_440_000, Long.MAX_VALUE);
         List<StreamName> admitted = new ArrayList<>();

@@ -105,7 +105,7 @@ class RowCodecTest {
         StreamsMachine machine = populatedMachine();
         int before = snapshot(machine).readableBytes();
         RowExamples.rows().stream()
-                .filter(ScopeRow.class::isInstance)
+                .filter(Row.StreamRow.class::isInstance)
                 .forEach(row -> machine.apply(RowCodec.REMOVE, record(row), 1, 0));
         assertThat(snapshot(machine).readableBytes()).isLessThan(before / 2);
     }

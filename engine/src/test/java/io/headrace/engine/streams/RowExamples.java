@@ -39,6 +39,7 @@ import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.ScalingVerdict;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamCut;
@@ -123,6 +124,12 @@ final class RowExamples {
                 new VerdictRow(STREAM, 8, new ScalingVerdict(1007, 6, 3, 100, load, split)),
                 new MirrorRow(STREAM, ID),
                 new OwnerRow(5),
+                new Row.PagingRow(),
+                new Row.StreamCountRow("s", 1, 1),
+                new Row.DueRow(STREAM, 1012),
+                new Row.DeferredMarkRow(STREAM),
+                new Row.EmptySinceRow(STREAM, 1013),
+                new Row.ScopeConfigurationRow("s", new ScopeConfiguration(RICH, 1014, 100)),
                 new CallerRow(1000, 3, 4, new Progress(0x0102030405060708L, List.of(6L, 7L))),
                 new MarkRow(
                         STREAM,
@@ -154,6 +161,7 @@ final class RowExamples {
                 new Work.DeleteTable(),
                 new Work.AdvanceStream(ScaleWorkflow.Step.SEAL, TRANSITION, 1010),
                 new Work.SkipData(3, 9),
+                new Work.DeleteIfEmpty(),
                 new Work.DeleteExpired(List.of(3L, 4L)),
                 new Work.ReleaseStream());
     }

@@ -111,7 +111,7 @@ class ScaleWorkflowTest {
     @Test
     void toleratesRoundingErrorsInSplitsAndMerges() {
         for (int count = 1; count <= 60; count++) {
-            StreamsHarness rig = withStream(count);
+            StreamsHarness rig = StreamsFixtures.withCachedStream(count);
             double width = 1.0 / count;
             double[] whole = new double[2 * count];
             for (int i = 0; i < count; i++) {
@@ -231,7 +231,7 @@ class ScaleWorkflowTest {
 
     @Test
     void keepsLoggedBytesConstantAsHistoryGrows() {
-        StreamsHarness rig = withStream(1);
+        StreamsHarness rig = StreamsFixtures.withCachedStream(1);
         long segment = 0;
         int first = 0;
         for (int epoch = 1; epoch <= 1_000; epoch++) {

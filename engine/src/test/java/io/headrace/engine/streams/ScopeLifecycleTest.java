@@ -165,7 +165,9 @@ class ScopeLifecycleTest {
      */
     @Test
     void doesNotDeadlockAtConcurrencyLimit() {
-        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withMaxRuns(2));
+        // Creating the mark streams at once gives the longest chains of workflows.
+        StreamsHarness rig =
+                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withMaxRuns(2));
         List<StreamsHarness.ReplyCaptor<StreamReply>> created = new ArrayList<>();
         List<StreamsHarness.ReplyCaptor<StreamReply>> deleted = new ArrayList<>();
         for (int i = 0; i < 9; i++) {

@@ -14,27 +14,28 @@ class StateSizeEstimatorTest {
     void tracksSizeAsRowsAreAddedAndRemoved() {
         StreamsState state = new StreamsState();
         RowExamples.rows().forEach(state::put);
-        assertThat(state.size.bytes()).isEqualTo(sum(state)).isPositive();
+        assertThat(state.residentBytes()).isEqualTo(sum(state)).isPositive();
 
         RowExamples.rows().stream().filter(row -> !(row instanceof EpochRow)).forEach(state::put);
-        assertThat(state.size.bytes()).isEqualTo(sum(state));
+        assertThat(state.residentBytes()).isEqualTo(sum(state));
 
+        RowExamples.rows().stream().filter(Row.StreamRow.class::isInstance).forEach(state::remove);
+        RowExamples.rows().stream().filter(Row.SubscriberRow.class::isInstance).forEach(state::put);
         state.remove(new ScopeRow("s", new UUID(0, 0), 0, false));
-        assertThat(state.size.bytes())
+        assertThat(state.residentBytes())
                 .as("subscriptions outlive the scope")
                 .isEqualTo(sum(state))
                 .isPositive();
         RowExamples.rows().stream().filter(Row.SubscriberRow.class::isInstance).forEach(state::remove);
-        assertThat(state.size.bytes()).isZero();
+        assertThat(state.residentBytes()).isZero();
     }
 
     private static long sum(StreamsState state) {
         StateSizeEstimator rows = new StateSizeEstimator();
         state.forEachRow(rows::add);
         return rows.bytes()
-                + state.scopes.values().stream()
-                        .flatMap(scope -> scope.streams.values().stream())
-                        .mapToLong(stream -> stream.reservedBytes)
+                + state.cache.residentStreams().stream()
+                        .mapToLong(stream -> state.cache.load(stream.name()).heapBytes() - stream.size.bytes())
                         .sum();
     }
 }

@@ -46,8 +46,7 @@ class StreamLifecycleWorkflowsTest {
         assertThat(rig.execute(createStream(S, 3))).isEqualTo(CreateStreamStatus.SUCCESS);
         assertThat(rig.execute(createStream(S, 3))).isEqualTo(CreateStreamStatus.STREAM_EXISTS);
         assertThat(rig.execute(createStream(S, 5))).isEqualTo(CreateStreamStatus.STREAM_EXISTS);
-        assertThat(rig.store.segments.keySet())
-                .containsExactly("s/_MARKa/0.#epoch.0", "s/a/0.#epoch.0", "s/a/1.#epoch.0", "s/a/2.#epoch.0");
+        assertThat(rig.store.segments.keySet()).containsExactly("s/a/0.#epoch.0", "s/a/1.#epoch.0", "s/a/2.#epoch.0");
         Segments segments = (Segments) rig.execute(new StreamCommand.GetCurrentSegments(S));
         assertThat(segments.segments())
                 .containsExactly(
@@ -205,8 +204,7 @@ class StreamLifecycleWorkflowsTest {
                     assertThat(f.message())
                             .contains("segment 3.#epoch.0 does not belong to stream s/a", "was recreated", "reset");
                 });
-        assertThat(rig.store.segments.keySet())
-                .containsExactly("s/_MARKa/1.#epoch.0", "s/a/11.#epoch.0", "s/a/12.#epoch.0");
+        assertThat(rig.store.segments.keySet()).containsExactly("s/a/11.#epoch.0", "s/a/12.#epoch.0");
     }
 
     @Test

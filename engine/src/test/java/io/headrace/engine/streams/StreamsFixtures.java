@@ -7,6 +7,7 @@ import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Segments;
+import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.epochs.EpochExamples;
 import java.util.List;
 
@@ -26,7 +27,15 @@ final class StreamsFixtures {
 
     /** Creates a test partition with scope {@code s} and stream {@code s/a}. */
     static StreamsHarness withStream(int segments) {
-        StreamsHarness rig = new StreamsHarness();
+        return withStream(new StreamsHarness(), segments);
+    }
+
+    /** Like {@link #withStream(int)}, for a history that is too long to be reloaded for each command. */
+    static StreamsHarness withCachedStream(int segments) {
+        return withStream(StreamsHarness.withCache(0, StreamsOptions.of(0, 1)), segments);
+    }
+
+    private static StreamsHarness withStream(StreamsHarness rig, int segments) {
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(createStream(S, segments));
         return rig;

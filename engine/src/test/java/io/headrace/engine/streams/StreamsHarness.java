@@ -1,14 +1,22 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.engine.log.Callback;
 import io.headrace.engine.partition.LogRecord;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.segments.UncachedStateBase;
+import io.headrace.engine.state.ByteScan;
+import io.headrace.engine.state.HeapBase;
+import io.headrace.engine.state.LayeredState;
+import io.headrace.engine.state.LoadedRows;
+import io.headrace.engine.state.NotInMemory;
 import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -16,14 +24,17 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory {@code streams} partition with a simulated log, clock and segment store. {@link #step} runs one task at
- * a time, so a test can crash the partition between any two tasks.
+ * a time, so a test can crash the partition between any two tasks. By default, idle streams are evicted at once
+ * and no row is cached, so that every command must load what it needs.
  */
 final class StreamsHarness {
     /** Captures the reply to a submitted command. */
@@ -106,7 +117,14 @@ final class StreamsHarness {
     /** Number of clock reads, a proxy for the number of entries scanned for deadlines. */
     int clockReads;
 
+    /** Whether the cluster permits the formats that followed version 0.3.0. */
+    boolean allowsPaging;
+
     StreamsMachine machine;
+    private final long cacheBytes;
+    private final Queue<Runnable> loads = new ArrayDeque<>();
+    private HeapBase base = new HeapBase();
+    private ByteBuf snapshotRows = serialize(base);
     private int generation;
 
     private final List<LoggedRecord> log = new ArrayList<>();
@@ -123,6 +141,24 @@ final class StreamsHarness {
     }
 
     StreamsHarness(long seed, StreamsOptions options) {
+        this(seed, options, 1, true);
+    }
+
+    /** Creates a partition in a cluster that still has nodes of version 0.3.0, and so keeps all streams on the heap. */
+    static StreamsHarness beforeUpgrade(StreamsOptions options) {
+        return new StreamsHarness(0, options, 1, false);
+    }
+
+    /** Creates a partition that evicts streams only by age. */
+    static StreamsHarness withCache(long seed, StreamsOptions options) {
+        return new StreamsHarness(seed, options, Long.MAX_VALUE, true);
+    }
+
+    private StreamsHarness(long seed, StreamsOptions options, long cacheBytes, boolean allowsPaging) {
+        this.cacheBytes = cacheBytes;
+        this.allowsPaging = allowsPaging;
+        store.modificationClock = () -> now;
+        store.writeListener = this::reportWrite;
         this.random = new Random(seed);
         this.options = options;
         this.machine = newMachine();
@@ -131,12 +167,57 @@ final class StreamsHarness {
 
     private StreamsMachine newMachine() {
         int ownerGeneration = generation;
-        return new StreamsMachine(options, this::callSegment, this::callStream, command -> {
+        StreamsBudgets budgets = StreamsBudgets.of(options.heapBytes(), cacheBytes);
+        StreamsMachine created = new StreamsMachine(options, budgets, this::callSegment, this::callStream, command -> {
             // Occasionally deliver a previous owner's reply to the new owner.
             if (ownerGeneration == generation || (faultRate > 0 && random.nextInt(4) == 0)) {
                 messages.add(new Message(() -> run(command, new ReplyCaptor<>())));
             }
         });
+        created.rows().attach(new UncachedStateBase(base, loads, () -> {}));
+        created.setPagingCondition(() -> allowsPaging);
+        return created;
+    }
+
+    private void reportWrite(String segment) {
+        InternalCommand.ReportWrite.of(segment)
+                .ifPresent(report -> deliver(() -> run(report, ReplyTo.none()), () -> {}));
+    }
+
+    /** Repeats a function until the rows that it reads are loaded. */
+    <T> T withRows(Supplier<T> read) {
+        LayeredState rows = machine.rows();
+        LoadedRows loaded = rows.newLoadedRows();
+        while (true) {
+            rows.setLoadedRows(loaded);
+            try {
+                return read.get();
+            } catch (NotInMemory missing) {
+                rows.base().load(missing.reads(), loaded, Callback.of(done -> {}, cause -> {}));
+                loads.remove().run();
+            } finally {
+                rows.setLoadedRows(null);
+            }
+        }
+    }
+
+    /** Applies a record without logging it. */
+    void apply(int type, ByteBuf body) {
+        withRows(() -> {
+            machine.apply(type, body.duplicate(), 1, 0);
+            return body;
+        });
+    }
+
+    private void writeRows() {
+        base.write(machine.rows().freeze());
+        machine.rows().markWritten();
+    }
+
+    private static ByteBuf serialize(HeapBase rows) {
+        ByteBuf out = Unpooled.buffer();
+        rows.serialize(out);
+        return out;
     }
 
     private void callSegment(SegmentCommand command, ReplyTo<SegmentReply> replyTo) {
@@ -189,12 +270,20 @@ final class StreamsHarness {
     }
 
     private void run(StreamCommand command, ReplyTo<? super StreamReply> replyTo) {
-        inTurn(turn -> machine.execute(command, replyTo, turn));
+        int effects = log.size() + outputs.size();
+        inTurn(turn -> withRows(() -> {
+            if (turn.mustSucceed || log.size() + outputs.size() != effects) {
+                throw new AssertionError(command + " read rows when it could no longer be deferred");
+            }
+            machine.execute(command, replyTo, turn);
+            return command;
+        }));
     }
 
-    private void inTurn(Consumer<Turn<StreamCommand, StreamReply>> action) {
+    private void inTurn(Consumer<HarnessTurn> action) {
         turns++;
         action.accept(new HarnessTurn());
+        writeRows();
         if (faultRate == 0 || random.nextInt(3) > 0) {
             commit();
         }
@@ -276,11 +365,17 @@ final class StreamsHarness {
         runUntilIdle();
     }
 
-    /** Returns all rows of a type, read from a fresh snapshot. */
+    /** Returns all rows of a type, read from a fresh snapshot and the stored streams. */
     <T extends Row> List<T> rows(Class<T> kind) {
         ByteBuf out = Unpooled.buffer();
         machine.snapshot(out);
         out.skipBytes(1);
+        writeRows();
+        try (ByteScan idle = base.scan(1, new byte[0])) {
+            while (idle.next()) {
+                out.writeBytes(idle.value());
+            }
+        }
         List<T> rows = new ArrayList<>();
         while (out.isReadable()) {
             Row row = RowCodec.read(out);
@@ -303,11 +398,19 @@ final class StreamsHarness {
         snapshot = new byte[out.readableBytes()];
         out.readBytes(snapshot);
         snapshotAt = log.size();
+        writeRows();
+        snapshotRows = serialize(base);
         StreamsMachine restored = newMachine();
         restored.restore(Unpooled.wrappedBuffer(snapshot));
         if (restored.heapUsage() != machine.heapUsage()) {
             throw new AssertionError("estimated state size differs after restoring the snapshot");
         }
+    }
+
+    /** Takes a checkpoint as version 0.3.0 does, which has no keyed rows. */
+    void snapshotWithoutRows() {
+        snapshot();
+        snapshotRows = serialize(new HeapBase());
     }
 
     /** Crashes the owner, discards uncommitted records, and recovers with a new owner. */
@@ -323,12 +426,14 @@ final class StreamsHarness {
         }
         outputs.clear();
         machine.lost("crash");
+        base = new HeapBase();
+        HeapBase.read(snapshotRows.duplicate(), base::put);
         machine = newMachine();
         if (snapshot != null) {
             machine.restore(Unpooled.wrappedBuffer(snapshot));
         }
         for (LoggedRecord record : log.subList(snapshot == null ? 0 : snapshotAt, log.size())) {
-            machine.apply(record.type(), record.body().duplicate(), 1, 0);
+            apply(record.type(), record.body());
         }
         inTurn(machine::recovered);
     }
@@ -342,6 +447,8 @@ final class StreamsHarness {
     }
 
     private final class HarnessTurn implements Turn<StreamCommand, StreamReply> {
+        boolean mustSucceed;
+
         @Override
         public long now() {
             clockReads++;
@@ -395,7 +502,9 @@ final class StreamsHarness {
         public void setCaller(@Nullable ReplyTo<? super StreamReply> caller) {}
 
         @Override
-        public void mustSucceed() {}
+        public void mustSucceed() {
+            mustSucceed = true;
+        }
 
         @Override
         public void afterCommit(Runnable output) {

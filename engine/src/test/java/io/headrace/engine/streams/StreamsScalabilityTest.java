@@ -84,6 +84,8 @@ class StreamsScalabilityTest {
     @Test
     void keepsCostsConstantWithManyOpenTransactions() {
         StreamsHarness rig = withStream(2);
+        rig.store.writeListener = ignored -> {};
+        rig.advanceTime(1_000);
         open(rig);
         List<List<Integer>> baseline = costs(rig);
         for (int i = 0; i < MANY; i++) {
@@ -95,7 +97,7 @@ class StreamsScalabilityTest {
     @Test
     void keepsTickCostConstantWithManyStreams() {
         StreamsHarness rig = withStream(1);
-        rig.tick();
+        rig.advanceTime(1_000);
         Meter meter = new Meter(rig);
         rig.tick();
         List<Integer> baseline = meter.read();
@@ -148,6 +150,7 @@ class StreamsScalabilityTest {
             put(rig, new Row.RetiredRow(new StreamName("s", "gone" + i), i == 1 ? 7 : 3));
         }
         rig.snapshot();
+        rig.execute(new StreamCommand.GetHead(S.mark()));
         // Deleting the stream also deletes its mark stream, so two names are evicted.
         rig.execute(new StreamCommand.SealStream(S));
         rig.execute(new StreamCommand.DeleteStream(S));

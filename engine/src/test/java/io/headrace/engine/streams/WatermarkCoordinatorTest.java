@@ -61,7 +61,9 @@ class WatermarkCoordinatorTest {
     /** Decodes all watermarks in a mark stream, as a client would. */
     private static List<DecodedWatermark> marks(StreamsHarness rig, String segment) {
         ByteBuf in = Unpooled.buffer();
-        rig.store.events(segment).forEach(hex -> in.writeByte(HexFormat.fromHexDigits(hex)));
+        if (rig.store.segments.containsKey(segment)) {
+            rig.store.events(segment).forEach(hex -> in.writeByte(HexFormat.fromHexDigits(hex)));
+        }
         List<DecodedWatermark> marks = new ArrayList<>();
         while (in.isReadable()) {
             long offset = in.readerIndex();

@@ -440,6 +440,8 @@ final class RandomHistory {
     /** Notes a time on {@link #TIMED} and waits for its watermark. */
     static void emitWatermark(Client client, long time) {
         String marks = NameUtils.getMarkStreamForStream(TIMED);
+        // Like a reader, look the mark stream up first, which creates its segment.
+        client.controller().getCurrentSegments(client.scope(), marks).join();
         SegmentMetadataClient segment = client.segment(marks, 0);
         long before = segment.fetchCurrentSegmentLength().join();
         client.write(TIMED, "at-" + time);

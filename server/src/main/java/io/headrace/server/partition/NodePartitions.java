@@ -6,11 +6,11 @@ import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
 import io.headrace.engine.segments.SegmentCommand;
-import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.streams.StreamsMachine;
+import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.InternalCommand.ReportLoad;
 import io.headrace.engine.streams.api.ScaleLimits;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -170,21 +170,27 @@ public final class NodePartitions {
     }
 
     private SegmentsMachine createSegmentsMachine(String name, Loop loop, Consumer<SegmentCommand> self) {
-        return new SegmentsMachine(
+        SegmentsMachine machine = new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
-                loadReports(loop),
+                (segment, load) -> ReportLoad.of(segment, load).ifPresent(report -> send(report, loop)),
                 tier2.createTier(name, loop, self, () -> featureLevel.get().supports(FeatureLevel.COMPRESSION)),
                 segmentMemory);
+        long retentionMillis = settings.get(Settings.RETENTION_CHECK_INTERVAL).toMillis();
+        machine.setWriteListener(StreamsOptions.writeReportMillis(retentionMillis), segment -> {
+            if (featureLevel.get().supports(FeatureLevel.MANY_STREAMS)) {
+                InternalCommand.ReportWrite.of(segment).ifPresent(report -> send(report, loop));
+            }
+        });
+        return machine;
     }
 
     /**
-     * Sends load reports to the owning streams partitions. A lost report is superseded by the next. Each is sent in a
+     * Sends a segment's report to the partition of its stream. A lost report is superseded by the next. Each is sent in a
      * separate turn, because the receiver may share this event loop.
      */
-    private SegmentLoadListener loadReports(Loop loop) {
-        return (segment, load) -> ReportLoad.of(segment, load)
-                .ifPresent(report -> loop.execute(() -> streams.submit(report.scope(), report, ReplyTo.none())));
+    private void send(StreamCommand report, Loop loop) {
+        loop.execute(() -> streams.submit(report.scope(), report, ReplyTo.none()));
     }
 
     private StreamsMachine createStreamsMachine(int index, Loop loop, Consumer<StreamCommand> self) {
@@ -205,6 +211,7 @@ public final class NodePartitions {
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);
         machine.setHistoryExpiryCondition(() -> featureLevel.get().supports(FeatureLevel.HISTORY_EXPIRY));
+        machine.setPagingCondition(() -> featureLevel.get().supports(FeatureLevel.MANY_STREAMS));
         return machine;
     }
 }

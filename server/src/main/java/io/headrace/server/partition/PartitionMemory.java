@@ -59,7 +59,7 @@ public final class PartitionMemory {
         return SegmentMemoryLimits.sharing(Runtime.getRuntime().maxMemory());
     }
 
-    /** Creates the budget for scopes and streams, which is half of the heap. */
+    /** Creates the budgets for metadata: half of the heap for resident state, and a sixteenth for idle streams. */
     static StreamsBudgets streamsHeap() {
         return StreamsBudgets.of(Runtime.getRuntime().maxMemory() / 2);
     }

@@ -18,6 +18,7 @@ import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.state.LoadedRows;
 import io.headrace.engine.state.NotInMemory;
 import io.headrace.engine.streams.StreamsMachine;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** The state of one partition, loaded either from its intact log or from long-term storage alone. */
 final class OfflinePartition implements AutoCloseable {
     private static final long MAX_CHANGED_ROW_BYTES = 16 << 20;
-    private static final long SEGMENT_CACHE_BYTES = 1 << 20;
+    private static final long CACHE_BYTES = 1 << 20;
 
     private final String name;
     private final StateMachine<?, ?> machine;
@@ -59,7 +60,11 @@ final class OfflinePartition implements AutoCloseable {
 
     static StreamsMachine newStreamsMachine(int index, int count) {
         return new StreamsMachine(
-                StreamsOptions.of(index, count), (command, replyTo) -> {}, (command, replyTo) -> {}, command -> {});
+                StreamsOptions.of(index, count),
+                StreamsBudgets.of(Long.MAX_VALUE, CACHE_BYTES),
+                (command, replyTo) -> {},
+                (command, replyTo) -> {},
+                command -> {});
     }
 
     static SegmentsMachine newSegmentsMachine() {
@@ -68,7 +73,7 @@ final class OfflinePartition implements AutoCloseable {
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
                 null,
-                new SegmentMemoryLimits(SEGMENT_CACHE_BYTES, SEGMENT_CACHE_BYTES));
+                new SegmentMemoryLimits(CACHE_BYTES, CACHE_BYTES));
     }
 
     String name() {

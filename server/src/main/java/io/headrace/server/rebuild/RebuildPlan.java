@@ -78,8 +78,8 @@ final class RebuildPlan implements AutoCloseable {
     void prepare() {
         for (String name : streamsNames) {
             StreamsMachine machine = OfflinePartition.newStreamsMachine(inventories.size(), streamsNames.size());
-            load(name, machine);
-            inventories.add(machine.inventory());
+            OfflinePartition partition = load(name, machine);
+            inventories.add(machine.inventory(partition::call));
         }
         for (String name : NodePartitions.segmentsNames(facts.segmentsPartitions())) {
             SegmentsMachine machine = OfflinePartition.newSegmentsMachine();

@@ -25,8 +25,11 @@ public record FeatureLevel(int number) {
     /** The node reads compressed log entries, and chunks with compressed records and segment descriptions. */
     public static final FeatureLevel COMPRESSION = new FeatureLevel(5);
 
+    /** The node reads idle streams and small segment data from rows, and checkpoints that consist of one object. */
+    public static final FeatureLevel MANY_STREAMS = new FeatureLevel(6);
+
     /** The highest level that this version understands. */
-    public static final FeatureLevel LATEST = COMPRESSION;
+    public static final FeatureLevel LATEST = MANY_STREAMS;
 
     /** Returns whether this level includes the formats of {@code required}. */
     public boolean supports(FeatureLevel required) {

@@ -116,6 +116,8 @@ final class WriterExpiryTest {
 
     @Test
     void expiresOnlyEphemeralProducers() throws IOException {
+        // The first producer creates the mark stream.
+        assertThat(producer("first").last().blockingGet()).isZero();
         addAttributes(Names.markStream(STREAM.name()));
         for (String name : List.of("named", "_anonymous")) {
             NumberedWriter<String> producer = producer(name);

@@ -13,16 +13,21 @@ import org.jspecify.annotations.Nullable;
 /** Commands that {@code streams} partitions send to each other and to themselves. All are idempotent. */
 public sealed interface InternalCommand extends StreamCommand.Internal {
 
+    /** An internal command that targets one stream. */
+    sealed interface AboutStream extends InternalCommand {
+        StreamName stream();
+
+        @Override
+        default String scope() {
+            return stream().scope();
+        }
+    }
+
     /**
      * Creates a mark stream or a reader group's state stream, even if the scope is being deleted. Reply:
      * {@link StreamReply.CreateStreamStatus}.
      */
-    record EnsureStream(StreamName stream, StreamConfiguration configuration) implements InternalCommand {
-        @Override
-        public String scope() {
-            return stream.scope();
-        }
-    }
+    record EnsureStream(StreamName stream, StreamConfiguration configuration) implements AboutStream {}
 
     /**
      * Subscribes a reader group to a stream, or resets the subscription if the generation is higher. Reply:
@@ -31,26 +36,16 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
      * @param start the group's start position; unbounded for the head of the stream
      */
     record AddSubscriber(StreamName stream, String subscriber, UUID groupId, long generation, StreamCut start)
-            implements InternalCommand {
-        @Override
-        public String scope() {
-            return stream.scope();
-        }
-    }
+            implements AboutStream {}
 
     /**
      * Unsubscribes a reader group. Succeeds even if the stream or subscriber does not exist. Reply:
      * {@link StreamReply.UpdateSubscriberStatus}.
      */
-    record RemoveSubscriber(StreamName stream, String subscriber, UUID groupId) implements InternalCommand {
-        @Override
-        public String scope() {
-            return stream.scope();
-        }
-    }
+    record RemoveSubscriber(StreamName stream, String subscriber, UUID groupId) implements AboutStream {}
 
     /** Reports a segment's load. The reply is always {@link StreamReply.Accepted}. */
-    record ReportLoad(StreamName stream, long segmentId, SegmentLoad load) implements InternalCommand {
+    record ReportLoad(StreamName stream, long segmentId, SegmentLoad load) implements AboutStream {
 
         /**
          * Creates a load report for the segment's stream, or returns empty if the segment does not belong to a stream.
@@ -58,11 +53,6 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
         public static Optional<ReportLoad> of(String segment, SegmentLoad load) {
             return SegmentName.parse(segment)
                     .map(name -> new ReportLoad(new StreamName(name.scope(), name.stream()), name.id(), load));
-        }
-
-        @Override
-        public String scope() {
-            return stream.scope();
         }
     }
 
@@ -101,6 +91,23 @@ public sealed interface InternalCommand extends StreamCommand.Internal {
      * the resulting rows need no feature level. Reply: {@link StreamReply.Accepted}.
      */
     record EraseDeletedNames() implements InternalCommand {
+        @Override
+        public String scope() {
+            return "";
+        }
+    }
+
+    /** Reports that a stream is being written, so that retention resumes sampling it. Reply: {@link StreamReply.Accepted}. */
+    record ReportWrite(StreamName stream) implements AboutStream {
+
+        /** Creates a report for the segment's stream, or returns empty if the segment does not belong to a stream. */
+        public static Optional<ReportWrite> of(String segment) {
+            return SegmentName.parse(segment).map(name -> new ReportWrite(new StreamName(name.scope(), name.stream())));
+        }
+    }
+
+    /** Starts the checks that are due. A partition sends it to itself, because ticks cannot load rows. Has no reply. */
+    record CheckDueStreams() implements InternalCommand {
         @Override
         public String scope() {
             return "";

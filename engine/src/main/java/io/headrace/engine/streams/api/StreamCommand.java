@@ -49,6 +49,15 @@ public sealed interface StreamCommand {
     record CheckScopeExists(String scope) implements StreamCommand {}
 
     /**
+     * Replaces a scope's settings. Reply: {@link StreamReply.Accepted}. Fails with NOT_FOUND if the scope does not exist,
+     * INVALID_ARGUMENT if the settings are invalid, or FAILED_PRECONDITION during a rolling upgrade.
+     */
+    record ConfigureScope(String scope, ScopeConfiguration configuration) implements StreamCommand {}
+
+    /** Gets a scope's settings. Reply: {@link StreamReply.ScopeDescription}. Fails with NOT_FOUND if it does not exist. */
+    record DescribeScope(String scope) implements StreamCommand {}
+
+    /**
      * Lists this partition's scopes in name order. Reply: {@link StreamReply.NamePage}.
      *
      * @param token the continuation token from the previous page, or empty for the first page
@@ -67,8 +76,17 @@ public sealed interface StreamCommand {
 
     // ----------------------------------------------------------------------------------------------- streams
 
-    /** Creates a stream. Reply: {@link StreamReply.CreateStreamStatus}, once the stream is ready for use. */
+    /**
+     * Creates a stream. Reply: {@link StreamReply.CreateStreamStatus}, once the stream is ready for use. Fails with
+     * FAILED_PRECONDITION if the scope has reached its stream limit.
+     */
     record CreateStream(StreamName stream, StreamConfiguration configuration) implements OfStream {}
+
+    /**
+     * Like {@link CreateStream}, with {@link ScopeConfiguration#createOnAppend}. Waits for a deletion in progress. Fails
+     * with NOT_FOUND if the stream does not exist and the scope does not create streams on append.
+     */
+    record CreateStreamOnAppend(StreamName stream) implements OfStream {}
 
     /**
      * Updates a stream's configuration. Reply: {@link StreamReply.UpdateStreamStatus}, once the update has taken

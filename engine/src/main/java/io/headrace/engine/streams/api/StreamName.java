@@ -15,6 +15,13 @@ public record StreamName(String scope, String stream) implements Comparable<Stre
         return Names.isMarkStream(stream);
     }
 
+    /** Returns the stream that this mark stream belongs to, or this name if it is not that of a mark stream. */
+    public StreamName withoutMark() {
+        return isMark()
+                ? new StreamName(scope, stream.substring(Names.markStream("").length()))
+                : this;
+    }
+
     /** Returns the name of a reader group's state stream. */
     public static StreamName ofReaderGroup(String scope, String group) {
         return new StreamName(scope, Names.readerGroupStream(group));

@@ -59,6 +59,13 @@ public sealed interface StreamReply {
 
     record Valid(boolean valid) implements StreamReply {}
 
+    /**
+     * The settings and the size of a scope.
+     *
+     * @param streams the number of user streams
+     */
+    record ScopeDescription(ScopeConfiguration configuration, long streams) implements StreamReply {}
+
     enum ListStatus {
         SUCCESS,
         FAILURE,

@@ -4,14 +4,22 @@ package io.headrace.engine.streams.api;
 import io.headrace.engine.partition.NodeBudget;
 
 /**
- * The heap budgets that the {@code streams} partitions on a node share, in bytes.
+ * The heap that a node's {@code streams} partitions share, in bytes.
  *
- * @param state the heap for scopes, streams, reader groups, tables and open transactions
- * @param outcomes the heap for the outcomes of completed transactions
+ * @param state the limit for scopes, reader groups, tables and the streams that cannot be evicted
+ * @param outcomes the limit for the outcomes of completed transactions
+ * @param cache the limit above which idle streams are evicted
  */
-public record StreamsBudgets(NodeBudget state, NodeBudget outcomes) {
-    /** Creates budgets with {@code stateBytes}, at least 1, for the state and another quarter of that for outcomes. */
+public record StreamsBudgets(NodeBudget state, NodeBudget outcomes, NodeBudget cache) {
+
+    /** Creates budgets in which outcomes may take a further quarter of {@code stateBytes}, and idle streams an eighth. */
     public static StreamsBudgets of(long stateBytes) {
-        return new StreamsBudgets(new NodeBudget(stateBytes), new NodeBudget(Math.max(1, stateBytes / 4)));
+        return of(stateBytes, Math.max(1, stateBytes / 8));
+    }
+
+    /** Like {@link #of(long)}, with an explicit cache size. */
+    public static StreamsBudgets of(long stateBytes, long cacheBytes) {
+        return new StreamsBudgets(
+                new NodeBudget(stateBytes), new NodeBudget(Math.max(1, stateBytes / 4)), new NodeBudget(cacheBytes));
     }
 }

@@ -17,7 +17,7 @@ import io.headrace.codecs.name.Slots;
  * @param leaseMillis the maximum transaction lease, at least 10,000
  * @param completedMillis the maximum retention time for transaction outcomes
  * @param scaling the auto-scaling thresholds
- * @param heapBytes the approximate heap limit for the state, at least 1; new resources are rejected at 80% of the limit
+ * @param heapBytes the approximate heap limit for the state without idle streams, at least 1; new resources are rejected at 80% of the limit
  */
 public record StreamsOptions(
         int partition,
@@ -102,6 +102,12 @@ public record StreamsOptions(
                 completedMillis,
                 limits,
                 heap);
+    }
+
+    /** Returns the interval at which a segment must report writes, for a given {@code retentionMillis}. */
+    public static long writeReportMillis(long retentionMillis) {
+        // The other half tolerates differences between the clocks of the nodes.
+        return retentionMillis / 2;
     }
 
     /**

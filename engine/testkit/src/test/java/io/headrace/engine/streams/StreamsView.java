@@ -9,6 +9,7 @@ import io.headrace.engine.streams.api.StreamReply.TransactionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -104,24 +105,32 @@ public final class StreamsView {
     /** Counts the effects of watermarking, retention and auto-scaling. */
     public BackgroundActivity backgroundActivity() {
         int[] counts = new int[3];
-        state.forEachRow(row -> {
-            if (row instanceof Row.MarkRow mark && mark.last() != null) {
-                counts[0]++;
-            } else if (row instanceof Row.TruncationRow cut) {
-                StreamData stream = state.stream(cut.name());
-                counts[1] += stream != null && stream.configuration.retention() != null ? 1 : 0;
-            } else if (row instanceof Row.VerdictRow) {
-                counts[2]++;
-            }
-        });
+        allStreams()
+                .forEach(data -> data.forEachRow(row -> {
+                    if (row instanceof Row.MarkRow mark && mark.last() != null) {
+                        counts[0]++;
+                    } else if (row instanceof Row.TruncationRow cut) {
+                        StreamData stream = state.stream(cut.name());
+                        counts[1] += stream != null && stream.configuration.retention() != null ? 1 : 0;
+                    } else if (row instanceof Row.VerdictRow) {
+                        counts[2]++;
+                    }
+                }));
         return new BackgroundActivity(counts[0], counts[1], counts[2]);
     }
 
     /** Returns all streams, including internal ones. */
     public List<Stream> streams() {
-        List<Stream> streams = new ArrayList<>();
-        for (ScopeData scope : state.scopes.values()) {
-            scope.streams.values().forEach(stream -> streams.add(view(stream)));
+        return allStreams().stream().map(this::view).toList();
+    }
+
+    private List<StreamData> allStreams() {
+        List<StreamData> streams = new ArrayList<>();
+        for (String scope : state.scopes.keySet()) {
+            for (String listed : state.streamRows.list(scope, "", Integer.MAX_VALUE)) {
+                StreamName name = new StreamName(scope, listed);
+                Optional.ofNullable(state.cache.load(name).get(name)).ifPresent(streams::add);
+            }
         }
         return streams;
     }

@@ -9,17 +9,18 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
 import io.headrace.engine.segments.LoadOptions;
 import io.headrace.engine.segments.SegmentCommand;
-import io.headrace.engine.segments.SegmentLoad;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.streams.RowCheckingMachine;
 import io.headrace.engine.streams.StreamsMachine;
+import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.InternalCommand.ReportLoad;
 import io.headrace.engine.streams.api.ScaleLimits;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.testkit.sim.SegmentHistory;
 import io.headrace.testkit.sim.SegmentsHistory;
@@ -66,6 +67,12 @@ final class StreamsEnvironment {
     /** The workflow concurrency limit. Sometimes 1, to expose workflows that stall by blocking others. */
     private final int maxRuns;
 
+    /** Fits at most three idle streams. */
+    private final long cacheBytes;
+
+    /** The time from which partitions may move streams to keyed rows, as at the end of a rolling upgrade. */
+    private final long upgradeMicros;
+
     private long connections;
     private int writers;
     private boolean finishing;
@@ -76,6 +83,8 @@ final class StreamsEnvironment {
         this.random = simulation.random();
         this.mutation = mutation;
         this.maxRuns = random.nextInt(4) == 0 ? 1 : 512;
+        this.cacheBytes = 1 + 2_000L * random.nextInt(4);
+        this.upgradeMicros = simulation.micros() + (random.nextInt(4) == 0 ? random.nextInt(3_000_000) : 0);
         this.network = new UnreliableNetwork(simulation);
         this.history = new SegmentsHistory(simulation);
         this.streamsHistory = new StreamsHistory(simulation);
@@ -97,14 +106,22 @@ final class StreamsEnvironment {
                     "segments-" + i,
                     logs,
                     checkpoints,
-                    () -> mutation.segments(new SegmentsMachine(
-                            PooledByteBufAllocator.DEFAULT,
-                            LoadOptions.atPace(SCALING_SPEEDUP),
-                            this::report,
-                            null,
-                            SegmentMemoryLimits.ofIdle(4))),
+                    () -> mutation.segments(segmentsMachine()),
                     options()));
         }
+    }
+
+    private SegmentsMachine segmentsMachine() {
+        SegmentsMachine machine = new SegmentsMachine(
+                PooledByteBufAllocator.DEFAULT,
+                LoadOptions.atPace(SCALING_SPEEDUP),
+                (segment, load) -> ReportLoad.of(segment, load).ifPresent(this::report),
+                null,
+                SegmentMemoryLimits.ofIdle(4));
+        machine.setWriteListener(
+                StreamsOptions.writeReportMillis(RETENTION_MILLIS),
+                segment -> InternalCommand.ReportWrite.of(segment).ifPresent(this::report));
+        return machine;
     }
 
     private PartitionOptions options() {
@@ -128,7 +145,12 @@ final class StreamsEnvironment {
                 ScaleLimits.atPace(SCALING_SPEEDUP),
                 ampleCapacity || random.nextInt(3) > 0 ? 1 << 30 : 1 + random.nextInt(40_000));
         StreamsMachine machine = new StreamsMachine(
-                options, mutation.segmentCalls(this::callSegment), mutation.streamCalls(this::callStream), self);
+                options,
+                StreamsBudgets.of(options.heapBytes(), cacheBytes),
+                mutation.segmentCalls(this::callSegment),
+                mutation.streamCalls(this::callStream),
+                self);
+        machine.setPagingCondition(() -> simulation.micros() >= upgradeMicros);
         return RowCheckingMachine.wrap(mutation.streams(machine), simulation::violation);
     }
 
@@ -211,15 +233,14 @@ final class StreamsEnvironment {
         });
     }
 
-    /** Routes a segment's load report to the owner of its stream. */
-    private void report(String segment, SegmentLoad load) {
-        ReportLoad.of(segment, load)
-                .ifPresent(report -> network.send(() -> {
-                    var owner = ownerOf(streamsOf(report.scope()));
-                    if (owner != null) {
-                        owner.submit(report, ReplyTo.none());
-                    }
-                }));
+    /** Routes a segment's report to the owner of its stream. */
+    private void report(StreamCommand report) {
+        network.send(() -> {
+            var owner = ownerOf(streamsOf(report.scope()));
+            if (owner != null) {
+                owner.submit(report, ReplyTo.none());
+            }
+        });
     }
 
     /** Routes a workflow's call to a {@code streams} partition. */
