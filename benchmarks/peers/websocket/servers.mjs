@@ -68,15 +68,21 @@ export async function startHeadrace(home, data) {
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify(body)
     })
-    if (!response.ok) throw new Error(await response.text())
+    const text = await response.text()
+    // The scope already exists after a restart.
+    if (!response.ok && !(path === 'scopes' && response.status === 409)) throw new Error(text)
   }
   const connect = () => open(`ws://${address}/v1/socket`, 'headrace.json.v2')
   await post('scopes', { scopeName: 'bench' })
   return {
     child,
     health: `http://${address}/health/ready`,
-    create: (streamName, minSegments) =>
-      post('scopes/bench/streams', { streamName, scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments } }),
+    create: (streamName, minSegments, retentionPolicy) =>
+      post('scopes/bench/streams', {
+        streamName,
+        scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments },
+        retentionPolicy
+      }),
     subscribe: async name =>
       request(
         await connect(),

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.UUID;
 
 /** A blocking segment store connection. Outgoing frames are buffered until {@link #flush} or the next read. */
-final class StoreClient implements AutoCloseable {
+public final class StoreClient implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final Socket socket;
@@ -31,7 +31,7 @@ final class StoreClient implements AutoCloseable {
     private final DataInputStream in;
 
     /** Connects and performs the Hello handshake. */
-    StoreClient(String address) throws IOException {
+    public StoreClient(String address) throws IOException {
         Endpoint store = Endpoint.parse(address);
         socket = new Socket(store.host(), store.port());
         socket.setSoTimeout(HANG_MILLIS);
@@ -42,12 +42,12 @@ final class StoreClient implements AutoCloseable {
         assertThat(read()).isEqualTo(WireCommand.Hello.CURRENT);
     }
 
-    void send(WireCommand command) throws IOException {
+    public void send(WireCommand command) throws IOException {
         write(WireEncoder.encode(command, UnpooledByteBufAllocator.DEFAULT));
     }
 
     /** Appends one event for a writer that was set up with {@code requestId}. */
-    void append(UUID writer, long eventNumber, byte[] event, long requestId) throws IOException {
+    public void append(UUID writer, long eventNumber, byte[] event, long requestId) throws IOException {
         write(AppendBlockEncoder.encode(
                 UnpooledByteBufAllocator.DEFAULT,
                 writer,
@@ -72,7 +72,7 @@ final class StoreClient implements AutoCloseable {
         return WireDecoder.decode(type, Unpooled.wrappedBuffer(payload));
     }
 
-    <T extends WireCommand> T read(Class<T> type) throws IOException {
+    public <T extends WireCommand> T read(Class<T> type) throws IOException {
         WireCommand command = read();
         assertThat(command).isInstanceOf(type);
         return type.cast(command);

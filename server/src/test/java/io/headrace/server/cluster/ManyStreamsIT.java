@@ -1,0 +1,212 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.cluster;
+
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.ClientOptions;
+import io.headrace.client.EventWriter;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.RetentionPolicy;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.name.Slots;
+import io.headrace.codecs.wire.AppendCommand.SetupAppend;
+import io.headrace.codecs.wire.AppendReply.AppendSetup;
+import io.headrace.codecs.wire.AppendReply.DataAppended;
+import io.headrace.server.DirectoryTrees;
+import io.headrace.server.StoreClient;
+import io.headrace.server.partition.NodePartitions;
+import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.ProcessCluster;
+import io.headrace.testkit.process.ServerProcess;
+import io.reactivex.rxjava3.core.Completable;
+import io.reactivex.rxjava3.core.Flowable;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Writes one event to each of very many streams with a retention policy, kills a server, and reads a random sample. */
+@Tag("soak")
+final class ManyStreamsIT {
+
+    private static final int STREAMS = Integer.getInteger("headrace.streams", 1_000_000);
+    private static final int SAMPLE = 1_000;
+    private static final int CONCURRENCY = 256;
+    private static final int BATCH = 1_000;
+    private static final int PROGRESS_INTERVAL = 50_000;
+    private static final String SCOPE = "devices";
+    private static final String JAVA_OPTIONS = "-Xmx1g";
+    private static final StreamConfiguration CONFIGURATION =
+            StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.ByTime(Duration.ofDays(30)));
+
+    /** Keeps the process logs if the test fails. */
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    @Test
+    @Timeout(value = 2, unit = TimeUnit.HOURS)
+    void keepsAllStreamsOfKilledServer() throws Exception {
+        Path data = directory.resolve("data");
+        try (ServerProcess server = ServerProcess.standalone(JAVA_OPTIONS, directory, data);
+                HeadraceClient client = connect(List.of(server))) {
+            client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
+            for (int from = 0; from < STREAMS; from += BATCH) {
+                int to = Math.min(STREAMS, from + BATCH);
+                forEachStream(from, to, number -> create(client, number)).blockingAwait();
+                appendDirectly(server.awaitReady().store(), from, to);
+            }
+            server.kill();
+            assertThat(server.errorLines()).noneMatch(line -> line.contains("ERROR"));
+        }
+        int files = DirectoryTrees.files(data).size();
+        System.out.println(STREAMS + " streams take " + files + " files");
+        assertThat(files).isLessThan(500 + STREAMS / 100);
+        try (ServerProcess server = ServerProcess.standalone(JAVA_OPTIONS, directory, data);
+                HeadraceClient client = connect(List.of(server))) {
+            verify(client, STREAMS);
+        }
+    }
+
+    @Test
+    @Timeout(value = 2, unit = TimeUnit.HOURS)
+    void keepsAllStreamsThroughFailoverOnHdfs() throws Exception {
+        int streams = STREAMS / 10;
+        try (SharedStorage hdfs = SharedStorage.start(SharedStorage.Type.HDFS, directory)) {
+            // On a busy machine, the default session would expire repeatedly.
+            ClusterSpec spec = ClusterSpec.defaults()
+                    .with("tier2", hdfs.address().toString())
+                    .with("session-timeout", "20s");
+            try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
+                    HeadraceClient client = connect(cluster.nodes())) {
+                client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
+                int before = streams / 10 * 9;
+                write(client, 0, before).blockingAwait();
+                var rest =
+                        write(client, before, streams).toCompletionStage(true).toCompletableFuture();
+                eventually("the owner of the scope is killed", () -> killOwnerOfScope(cluster));
+                rest.join();
+
+                verify(client, streams);
+                assertThat(hdfs.list("segments-*/*").size()).as("chunks").isLessThan(streams / 100);
+            }
+        }
+    }
+
+    private static boolean killOwnerOfScope(ProcessCluster cluster) throws Exception {
+        int defaultPartitions = 16;
+        String partition = NodePartitions.streamsName(Slots.ofScope(SCOPE) * defaultPartitions / Slots.COUNT);
+        for (ServerProcess node : cluster.nodes()) {
+            URI address = URI.create("http://" + node.awaitReady().http());
+            if ("serving"
+                    .equals(new HealthProbe(List.of(address))
+                            .get(address)
+                            .getJsonObject("partitions")
+                            .getString(partition))) {
+                node.kill();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static HeadraceClient connect(List<ServerProcess> servers) {
+        URI[] controllers = servers.stream()
+                .map(server -> URI.create("tcp://" + server.awaitReady().controller()))
+                .toArray(URI[]::new);
+        return HeadraceClient.connect(ClientOptions.of(controllers).withDeadline(Duration.ofMinutes(5)));
+    }
+
+    private static Completable write(HeadraceClient client, int from, int to) {
+        return forEachStream(from, to, number -> create(client, number).andThen(Completable.defer(() -> {
+            EventWriter<String> writer = client.writer(name(number), Serializers.utf8());
+            return writer.write(event(number)).flatMapCompletable(result -> writer.close());
+        })));
+    }
+
+    private static Completable forEachStream(int from, int to, IntFunction<Completable> action) {
+        return Flowable.range(from, to - from)
+                .doOnNext(number -> {
+                    if (number % PROGRESS_INTERVAL == 0) {
+                        System.out.println(Instant.now() + " writing stream " + number);
+                    }
+                })
+                .flatMapCompletable(action::apply, false, CONCURRENCY);
+    }
+
+    private static Completable create(HeadraceClient client, int number) {
+        return client.administration().createStream(name(number), CONFIGURATION).ignoreElement();
+    }
+
+    /** Uses the wire protocol, because the controller calls of a million writers would take most of the test's time. */
+    private static void appendDirectly(String address, int from, int to) throws IOException {
+        try (StoreClient store = new StoreClient(address)) {
+            for (int number = from; number < to; number++) {
+                String segment = SegmentName.of(SCOPE, name(number).name(), 0).qualified();
+                store.send(new SetupAppend(number, new UUID(1, number), segment, ""));
+            }
+            for (int number = from; number < to; number++) {
+                store.read(AppendSetup.class);
+            }
+            for (int number = from; number < to; number++) {
+                store.append(new UUID(1, number), 1, event(number).getBytes(StandardCharsets.UTF_8), number);
+            }
+            for (int number = from; number < to; number++) {
+                store.read(DataAppended.class);
+            }
+        }
+    }
+
+    private static void verify(HeadraceClient client, int streams) {
+        assertThat(client.administration().streamsWithPrefix(SCOPE, "").count().blockingGet())
+                .isEqualTo(streams);
+        // The last streams were still in the log at the time of the kill.
+        IntStream sample = IntStream.concat(
+                new Random().ints(SAMPLE, 0, streams), IntStream.range(streams - CONCURRENCY, streams));
+        Flowable.fromStream(sample.boxed())
+                .flatMapCompletable(number -> verifyStream(client, number), false, CONCURRENCY / 8)
+                .blockingAwait();
+    }
+
+    private static Completable verifyStream(HeadraceClient client, int number) {
+        StreamName stream = name(number);
+        return client.administration()
+                .tail(stream)
+                .flatMap(tail -> client.reader(stream, Serializers.utf8())
+                        .until(tail)
+                        .events()
+                        .map(event -> event.value())
+                        .toList())
+                .doOnSuccess(events -> assertThat(events).as("%s", stream).containsExactly(event(number)))
+                .ignoreElement();
+    }
+
+    /** Like real entity IDs, the names are not created in order. */
+    private static StreamName name(int number) {
+        return new StreamName(SCOPE, "device-" + Integer.toHexString(number * 0x9E3779B9));
+    }
+
+    /** Returns 100 bytes. */
+    private static String event(int number) {
+        byte[] bytes = new byte[75];
+        new Random(number).nextBytes(bytes);
+        return Base64.getEncoder().encodeToString(bytes);
+    }
+}
