@@ -117,7 +117,7 @@ CLOUD
   mkdir -p /etc/systemd/system.conf.d
   cat >/etc/systemd/system.conf.d/aws.conf <<MANAGER
 [Manager]
-DefaultEnvironment=AWS_ENDPOINT_URL=$emulator AWS_ENDPOINT_URL_CLOUDFORMATION=http://127.0.0.1:1338 AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1:1338/ HEADRACE_SEGMENTS_PARTITIONS=4 HEADRACE_STREAMS_PARTITIONS=1 HEADRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1 HEADRACE_TIER2_DELAY=$delay
+DefaultEnvironment=AWS_ENDPOINT_URL=$emulator AWS_ENDPOINT_URL_CLOUDFORMATION=http://127.0.0.1:1338 AWS_EC2_METADATA_SERVICE_ENDPOINT=http://127.0.0.1:1338/ HEADRACE_TIER2_INLINE_MIB=0 HEADRACE_SEGMENTS_PARTITIONS=4 HEADRACE_STREAMS_PARTITIONS=1 HEADRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1 HEADRACE_TIER2_DELAY=$delay
 MANAGER
   # The emulator would read the whole archive for each part of a multipart download.
   mkdir -p /root/.aws

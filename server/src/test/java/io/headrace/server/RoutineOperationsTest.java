@@ -90,6 +90,12 @@ final class RoutineOperationsTest {
         try (TestServer server = TestServer.in(data)) {
             create(server, deleted);
             create(server, kept);
+            run(server, "stream", "create", "s/small");
+            run(
+                    server,
+                    "write",
+                    "s/small",
+                    Files.writeString(temporary.resolve("event"), "inline").toString());
             run(server, "compact");
             append(server, kept);
             append(server, deleted);
@@ -128,6 +134,8 @@ final class RoutineOperationsTest {
             append(restored, kept);
             run(restored, "compact");
             kept.assertStored(client);
+            assertThat(InProcessCli.run(restored, temporary, 0, "read", "s/small"))
+                    .contains("inline");
         }
         assertThat(deleted.filesIn(backup)).isEmpty();
     }
@@ -214,6 +222,7 @@ final class RoutineOperationsTest {
         private final HeadraceClient client;
         private final Administration admin;
         private final StreamName stream;
+        private final StreamName small;
         private final KeyValueTable<String, String> table;
         private final String keptKey = "k".repeat(MARKER_LENGTH);
         private int addedKeys;
@@ -222,6 +231,7 @@ final class RoutineOperationsTest {
             this.client = client;
             this.admin = client.administration();
             this.stream = new StreamName("s", name);
+            this.small = new StreamName("s", name + "-small");
             this.table = createTable(new TableName("s", name));
             addContents();
             addNames();
@@ -233,6 +243,11 @@ final class RoutineOperationsTest {
             await(writer.write(compressible(marker("truncated compressed event"))));
             steps.add(admin.truncate(admin.tail(stream).blockingGet()));
             await(writer.write("kept"));
+            EventWriter<String> inline = createStream(small);
+            await(inline.write(marker("truncated inline event")));
+            steps.add(admin.truncate(admin.tail(small).blockingGet()));
+            await(inline.write("kept"));
+
             Transaction<String> aborted = writer.begin().blockingGet();
             await(aborted.write(marker("aborted event")));
             steps.add(aborted.abort());
@@ -288,7 +303,7 @@ final class RoutineOperationsTest {
         /** The marker's halves come first, so that compression replaces the whole marker with references to them. */
         private static String compressible(String marker) {
             int half = MARKER_LENGTH / 2;
-            return (marker.substring(0, half) + " " + marker.substring(half) + " ").repeat(100) + marker;
+            return (marker.substring(0, half) + " " + marker.substring(half) + " ").repeat(1_000) + marker;
         }
 
         /** Uses the database while the compaction replaces it. */
@@ -306,11 +321,13 @@ final class RoutineOperationsTest {
 
         void assertRemainder() {
             assertThat(table.keys(TableRange.all()).count().blockingGet()).isEqualTo(1 + addedKeys);
-            assertThat(client.reader(stream, Serializers.utf8())
-                            .events()
-                            .blockingFirst()
-                            .value())
-                    .isEqualTo("kept");
+            for (StreamName name : List.of(stream, small)) {
+                assertThat(client.reader(name, Serializers.utf8())
+                                .events()
+                                .blockingFirst()
+                                .value())
+                        .isEqualTo("kept");
+            }
             assertThat(table.get(keptKey).toSingle().blockingGet().value()).isEqualTo("kept");
         }
     }

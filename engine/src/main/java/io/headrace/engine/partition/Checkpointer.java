@@ -122,6 +122,9 @@ final class Checkpointer {
         if (machine.pollLayoutChange()) {
             policy.onLayoutChanged();
         }
+        if (machine.pollCheckpointRequest()) {
+            policy.requestCheckpoint();
+        }
         if (rows != null) {
             rows.tick();
         }

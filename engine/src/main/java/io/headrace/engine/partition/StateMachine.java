@@ -104,6 +104,11 @@ public interface StateMachine<C, R> {
         return false;
     }
 
+    /** Returns whether, since the last call, the state machine has requested an immediate checkpoint. */
+    default boolean pollCheckpointRequest() {
+        return false;
+    }
+
     /** Returns the state's heap usage as a fraction of its limit, or 0 if it is not measured. */
     default double heapUsage() {
         return 0;

@@ -292,7 +292,9 @@ public final class ChunkCatalog {
     /** Marks chunks that are no longer referenced by any segment for deletion. */
     public void markUnused(Set<Long> numbers, long frame) {
         for (long number : numbers) {
-            if (!isJoining(number)) {
+            if (InlineDataStore.isInline(number)) {
+                state.inline().remove(number);
+            } else if (!isJoining(number)) {
                 Chunk chunk = growing.remove(number);
                 if (chunk != null) {
                     rows.put(chunk);

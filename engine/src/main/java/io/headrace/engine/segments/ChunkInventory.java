@@ -52,7 +52,7 @@ public final class ChunkInventory {
         return state.rows().nextId(id);
     }
 
-    /** Returns a segment's first range at or after an offset. Omits damage that an operator has chosen to skip. */
+    /** Returns a segment's first range at or after an offset. Omits skipped damage and inline data. */
     public Optional<StoredRange> nextRange(long id, long offset) {
         Segment segment = Objects.requireNonNull(state.find(id));
         ExtentList extents = segment.extents;
@@ -63,7 +63,7 @@ public final class ChunkInventory {
         while (extents != null && from < segment.length) {
             int piece = extents.indexOf(from);
             long to = extents.end(piece, segment.length);
-            boolean isReadable = extents.isInChunk(piece);
+            boolean isReadable = extents.isInStorage(piece);
             for (DamagedRange range : skipped) {
                 if (range.from() > from) {
                     to = Math.min(to, range.from());
@@ -97,9 +97,17 @@ public final class ChunkInventory {
         state.chunks()
                 .rows()
                 .requireLoaded(IntStream.range(0, extents.count())
-                        .filter(extents::isInChunk)
+                        .filter(extents::isInStorage)
                         .mapToObj(extents::chunk)
                         .toList());
+        // Load the rows first, so that a retry does not repeat the reads of chunks.
+        state.inline()
+                .requireLoaded(
+                        extents,
+                        IntStream.range(0, extents.count())
+                                .filter(extents::isInline)
+                                .boxed()
+                                .toList());
         long from = Math.max(
                 segment.startOffset, segment.times.nextEventBoundary(segment.length - maxBytes, segment.length));
         while (from < segment.length) {
@@ -120,6 +128,10 @@ public final class ChunkInventory {
             long offset = from + out.position();
             int skipped = (int) (offset - extents.offset(piece));
             int length = (int) (Math.min(to, extents.end(piece, to)) - offset);
+            if (extents.isInline(piece)) {
+                out.put(state.inline().read(extents.chunk(piece)), skipped, length);
+                continue;
+            }
             out.put(
                     extents.isInChunk(piece)
                             ? source.readChunk(

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 sealed interface DataRecord extends LogRecord {
     int APPEND = 2;
     int APPEND_PART = 3;
+    int INLINE = 60;
 
     int VERSION = 1;
     int HEADER_BYTES = 1 + Long.BYTES;
@@ -109,6 +110,31 @@ sealed interface DataRecord extends LogRecord {
         /** Decodes a record without copying: its data is {@code in}, positioned at the first data byte. */
         static AppendPart read(ByteBuf in) {
             return new AppendPart(in.readLong(), in);
+        }
+    }
+
+    /**
+     * Replaces consecutive log extents or inline pieces with one row of their untruncated bytes: {@code i64 segment offset
+     * | data to the end of the record}. See {@link InlineDataStore}.
+     */
+    record Inline(long segment, long offset, ByteBuf data) implements DataRecord {
+        @Override
+        public int type() {
+            return INLINE;
+        }
+
+        @Override
+        public int size() {
+            return HEADER_BYTES + Long.BYTES + data.readableBytes();
+        }
+
+        @Override
+        public void writePayload(ByteBuf out) {
+            out.writeLong(offset).writeBytes(data, data.readerIndex(), data.readableBytes());
+        }
+
+        static Inline read(ByteBuf in) {
+            return new Inline(in.readLong(), in.readLong(), in);
         }
     }
 }

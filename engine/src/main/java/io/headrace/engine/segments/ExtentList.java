@@ -30,6 +30,9 @@ public final class ExtentList {
     private static final long OFFSET_MASK = (1L << OFFSET_BITS) - 1;
     public static final long MAX_CHUNK_NUMBER = (1L << (63 - OFFSET_BITS)) - 1;
 
+    /** Flag for a location in {@link InlineDataStore}. The remaining bits hold the chunk number; the offset is 0. */
+    private static final long INLINE = 1L << 62;
+
     private static final int MIN_CAPACITY = 2;
 
     /** Number of pieces per page. */
@@ -66,7 +69,18 @@ public final class ExtentList {
         return packed[2 * (first + index) + 1];
     }
 
+    /** Returns whether a piece has left the log. Its chunk may be {@linkplain #isInline inline}. */
     public boolean isInChunk(int index) {
+        return (location(index) & (IN_CHUNK | INLINE)) != 0;
+    }
+
+    /** Returns whether a piece is in {@link InlineDataStore}. */
+    public boolean isInline(int index) {
+        return location(index) >= INLINE;
+    }
+
+    /** Returns whether a piece is in a file or object of long-term storage. */
+    public boolean isInStorage(int index) {
         return location(index) < 0;
     }
 
@@ -82,12 +96,12 @@ public final class ExtentList {
 
     /** Returns the chunk number of a piece stored in a chunk. */
     public long chunk(int index) {
-        return (location(index) & ~IN_CHUNK) >>> OFFSET_BITS;
+        return isInline(index) ? location(index) & ~INLINE : (location(index) & ~IN_CHUNK) >>> OFFSET_BITS;
     }
 
     /** Returns the start offset of a piece within its chunk. */
     public int chunkOffset(int index) {
-        return (int) (location(index) & OFFSET_MASK);
+        return isInline(index) ? 0 : (int) (location(index) & OFFSET_MASK);
     }
 
     /** Returns the end offset (exclusive) of a piece, given the segment length. */
@@ -136,7 +150,7 @@ public final class ExtentList {
     }
 
     private static long chunkLocation(long chunk, int chunkOffset) {
-        return IN_CHUNK | chunk << OFFSET_BITS | chunkOffset;
+        return InlineDataStore.isInline(chunk) ? INLINE | chunk : IN_CHUNK | chunk << OFFSET_BITS | chunkOffset;
     }
 
     private void addLocation(long offset, long location) {
@@ -209,10 +223,15 @@ public final class ExtentList {
         for (int i = count - 1; i >= 0; i--) {
             if (isInChunk(i) && chunk(i) == source) {
                 position -= liveBytes(i, startOffset, segmentLength);
-                packed[2 * (first + i)] = Math.max(offset(i), startOffset);
-                replace(i, i + 1, target.number, position);
+                replaceLiveBytes(i, i + 1, startOffset, target.number, position);
             }
         }
+    }
+
+    /** Like {@link #replace}, for a chunk that lacks the truncated bytes. */
+    boolean replaceLiveBytes(int from, int to, long startOffset, long chunk, int chunkOffset) {
+        packed[2 * (first + from)] = Math.max(offset(from), startOffset);
+        return replace(from, to, chunk, chunkOffset);
     }
 
     /** Returns whether any piece references the given chunk. */

@@ -114,6 +114,10 @@ final class LoadMeter {
         };
     }
 
+    long lastWriteMillis() {
+        return lastWriteMillis;
+    }
+
     /** Returns whether the idle timeout has elapsed since the last write. */
     boolean isIdle(long nowMillis) {
         return nowMillis - lastWriteMillis >= options.idleMillis();

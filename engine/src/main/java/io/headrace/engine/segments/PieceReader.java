@@ -5,12 +5,16 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.tier.BufferGatherer;
 import io.headrace.engine.segments.tier.ChunkFetcher;
 import io.headrace.engine.segments.tier.RecentExtentCache;
+import io.headrace.engine.state.NotInMemory;
+import io.headrace.engine.state.RowRead;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads segment data from log frames and from chunks in long-term storage. A read returns either in-memory data or the
+ * Reads segment data from log frames, rows and chunks in long-term storage. A read returns either in-memory data or the
  * location that must be loaded first.
  */
 final class PieceReader {
@@ -31,7 +35,11 @@ final class PieceReader {
     /** The data is in a chunk, and the block containing {@code offset} must be loaded. */
     record InChunk(long chunk, int offset) implements Result {}
 
+    /** The data is in rows that must be loaded. */
+    record InRows(List<RowRead> rows) implements Result {}
+
     private final BufferGatherer gatherer;
+    private final InlineDataStore inline;
     private final @Nullable ChunkFetcher chunks;
 
     /** The last frame read, or 0 if none. Cached so that many small pieces in one frame need a single lookup. */
@@ -40,7 +48,8 @@ final class PieceReader {
     private @Nullable ByteBuf frameBytes;
 
     /** @param chunks the reader for long-term storage, or null if none is configured */
-    PieceReader(ByteBufAllocator allocator, @Nullable ChunkFetcher chunks) {
+    PieceReader(ByteBufAllocator allocator, InlineDataStore inline, @Nullable ChunkFetcher chunks) {
+        this.inline = inline;
         this.gatherer = new BufferGatherer(allocator, size -> allocator.buffer(size, size));
         this.chunks = chunks;
     }
@@ -65,6 +74,9 @@ final class PieceReader {
                 chunks.readAhead(extents, offset + bytes.readableBytes(), segment.length, turn);
             }
             return new Data(bytes, requiredFrame);
+        }
+        if (extents.isInline(first)) {
+            return new InRows(InlineDataStore.rowsFrom(extents, first));
         }
         return extents.isInChunk(first)
                 ? new InChunk(extents.chunk(first), extents.chunkOffset(first) + (int) (offset - extents.offset(first)))
@@ -116,6 +128,9 @@ final class PieceReader {
             int length,
             Turn<SegmentCommand, SegmentReply> turn) {
         int pieceOffset = (int) (position - extents.offset(index));
+        if (extents.isInline(index)) {
+            return gatherInline(extents.chunk(index), pieceOffset, length);
+        }
         if (extents.isInChunk(index)) {
             int recent = RecentExtentCache.gather(segment, position, length, gatherer, turn);
             return recent > 0 || chunks == null
@@ -131,6 +146,15 @@ final class PieceReader {
         }
         gatherer.add(frameBytes, extents.position(index) + pieceOffset, length);
         return length;
+    }
+
+    private int gatherInline(long chunk, int offset, int length) {
+        try {
+            gatherer.add(Unpooled.wrappedBuffer(inline.read(chunk)), offset, length);
+            return length;
+        } catch (NotInMemory e) {
+            return 0;
+        }
     }
 
     /**

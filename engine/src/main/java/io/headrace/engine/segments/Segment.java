@@ -44,6 +44,9 @@ public final class Segment {
     /** Total size of the segment's log extents in bytes. */
     public long logBytes;
 
+    /** Total size of the pieces in {@link InlineDataStore}, in bytes. */
+    public long inlineBytes;
+
     @Nullable
     public ExtentList extents;
 
@@ -66,6 +69,11 @@ public final class Segment {
     /** Flush state, or null if no flush work is tracked. */
     @Nullable
     public FlushPipeline pipeline;
+
+    /** The number of inline flushes since the segment was last idle. */
+    public int inlineFlushes;
+
+    public long lastInlineFlushMillis;
 
     /** Log locations of recently flushed data, or null if none are cached. */
     public RecentExtentCache.@Nullable CachedExtents recent;
@@ -99,6 +107,9 @@ public final class Segment {
 
     /** Whether the segment has been accessed since it was last considered for eviction. */
     public boolean accessed;
+
+    /** The time at which the segment was loaded or last considered for eviction. */
+    long queuedMillis;
 
     @Nullable
     Segment older;

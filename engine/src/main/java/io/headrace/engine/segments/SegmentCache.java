@@ -9,12 +9,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches segments in memory: all segments in use, plus idle ones up to the capacity. Dirty segments are written to
+ * Caches segments in memory: all segments in use, plus recently used ones up to the capacity. Dirty segments are written to
  * their rows before eviction and before each checkpoint. The cache contents never affect records or replies.
  */
 final class SegmentCache {
     /** Measured heap usage in bytes of a segment with a few pieces and attributes, including its map entries. */
     static final long SEGMENT_BYTES = 1024;
+
+    /** An unused segment is evicted after one or two of these periods. */
+    static final long IDLE_MILLIS = 150_000;
+
+    /** Hash tables never shrink, so they are replaced when they hold this fraction of their peak. */
+    private static final int SHRINK_DIVISOR = 16;
 
     private static final int NAME_BYTES = 64;
     private static final int PIECE_BYTES = 16;
@@ -25,11 +31,15 @@ final class SegmentCache {
     private final ChunkCatalog chunks;
     private final NodeBudget.Share share;
     private final DirtySegmentTracker dirty;
-    private final Map<String, Segment> byName = new HashMap<>();
-    private final LongObjectMap<Segment> byId = new LongObjectHashMap<>();
+    private Map<String, Segment> byName = new HashMap<>();
+    private LongObjectMap<Segment> byId = new LongObjectHashMap<>();
     private @Nullable Segment oldest;
     private @Nullable Segment newest;
     private long bytes;
+    private int peakCount;
+
+    /** Remains 0 during replay, so that the segments loaded by it are evicted soon afterwards. */
+    private long nowMillis;
 
     /** @param share sets the size in bytes above which idle segments are evicted; at least one segment is always kept */
     SegmentCache(SegmentRows rows, ChunkCatalog chunks, NodeBudget.Share share) {
@@ -71,6 +81,7 @@ final class SegmentCache {
     void add(Segment segment) {
         byName.put(segment.name, segment);
         byId.put(segment.id, segment);
+        peakCount = Math.max(peakCount, byId.size());
         link(segment);
         updateWeight(segment);
     }
@@ -108,8 +119,37 @@ final class SegmentCache {
         return dirty;
     }
 
+    void onRecovered(long millis) {
+        nowMillis = millis;
+        byId.values().forEach(segment -> segment.accessed = false);
+    }
+
+    void tick(long millis) {
+        nowMillis = millis;
+        if (byId.size() < peakCount / SHRINK_DIVISOR) {
+            peakCount = byId.size();
+            byName = new HashMap<>(byName);
+            byId = new LongObjectHashMap<>();
+            byName.values().forEach(segment -> byId.put(segment.id, segment));
+        }
+    }
+
+    /** Makes a cached segment the next one to be evicted. */
+    void expire(Segment segment) {
+        Segment first = oldest;
+        if (first != null && first != segment) {
+            unlink(segment);
+            segment.newer = first;
+            first.older = segment;
+            oldest = segment;
+        }
+        segment.accessed = false;
+        segment.queuedMillis = nowMillis - IDLE_MILLIS;
+    }
+
     /**
-     * Evicts the least recently used unpinned segments while the cache is over capacity. Called only between batches.
+     * Evicts the unpinned segments that are idle, and the least recently used ones while the cache is over capacity. Called
+     * only between batches.
      *
      * @param maxSegments the maximum number of segments to examine, since all may be pinned
      * @param committedFrame the last committed frame; segments changed in a later frame are kept, because their replies
@@ -118,9 +158,9 @@ final class SegmentCache {
     void trim(int maxSegments, long committedFrame) {
         share.setUsed(bytes);
         long capacity = share.limit();
-        for (int left = maxSegments; left > 0 && bytes > capacity && byId.size() > 1; left--) {
+        for (int left = maxSegments; left > 0 && byId.size() > 1; left--) {
             Segment segment = oldest;
-            if (segment == null) {
+            if (segment == null || (bytes <= capacity && nowMillis - segment.queuedMillis < IDLE_MILLIS)) {
                 return;
             }
             updateWeight(segment);
@@ -147,6 +187,7 @@ final class SegmentCache {
     private void link(Segment segment) {
         Segment before = newest;
         segment.older = before;
+        segment.queuedMillis = nowMillis;
         segment.newer = null;
         if (before == null) {
             oldest = segment;

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *            per piece: var length | u8 location (0 log, 1 chunk)
  *            in the log: sig frame - previous extent's frame | var position in the frame
  *            in a chunk: sig chunk number - previous chunk number | var offset in the chunk
+ *            (numbers from 2^33 refer to {@link InlineDataStore})
  *            (with pages: only the pieces after the last page row, and their count, without an offset)
  *            if a table: var key length | var table length | var entry count
  *            if mirrored: i64, i64 mirror ID
@@ -211,6 +212,7 @@ final class SegmentFormat {
             }
             segment.extents = pieces.extents();
             segment.logBytes = pieces.logBytes();
+            segment.inlineBytes = InlineDataStore.countBytes(segment);
         }
         if ((flags & TABLE) != 0) {
             int keyLength = Math.toIntExact(Varint.read(in));

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -69,6 +70,27 @@ public final class SegmentLabelBuilder {
                         .extendTo(extents.end(i, segment.length), limit);
                 position += extents.liveBytes(i, segment.startOffset, segment.length);
             }
+        }
+        return build(runs);
+    }
+
+    /**
+     * Returns the labels for a copy of the untruncated bytes of inline pieces.
+     *
+     * @param savedBelow the first inline chunk that may be in no checkpoint. Later ones get no label, because a rebuild
+     *     would recover their events without the writers' event numbers
+     */
+    public static List<ChunkLabel> forSpill(
+            Segment segment, List<Integer> pieces, long savedBelow, long committedFrame) {
+        NavigableMap<Long, SegmentLabelBuilder> runs = new TreeMap<>();
+        ExtentList extents = Objects.requireNonNull(segment.extents);
+        long position = 0;
+        for (int i : pieces) {
+            if (extents.chunk(i) < savedBelow) {
+                runAt(runs, position, segment, Math.max(extents.offset(i), segment.startOffset))
+                        .extendTo(extents.end(i, segment.length), segment.settledLength(committedFrame));
+            }
+            position += extents.liveBytes(i, segment.startOffset, segment.length);
         }
         return build(runs);
     }

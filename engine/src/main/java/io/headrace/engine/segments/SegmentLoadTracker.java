@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures and reports the load of segments that have a scaling policy. Measurements are volatile and restart when the
- * partition owner changes. Only recently written segments have a meter.
+ * partition owner changes. Only recently written segments have a meter, and at most as many as fit in the segment cache.
+ * {@link IdleSegmentScanner} finds the others.
  */
 final class SegmentLoadTracker {
     private static final int KBYTES = 1;
@@ -21,6 +22,14 @@ final class SegmentLoadTracker {
     /** Maximum number of meters checked per partition tick, which bounds the tick duration. */
     private static final int MAX_METERS_PER_TICK = 256;
 
+    /** The number of meters that a partition may have however small its cache is. */
+    static final int MIN_CAPACITY = 1_024;
+
+    /** Sampling finds a rarely written segment without maintaining an order on each append. */
+    private static final int EVICTION_SAMPLES = 8;
+
+    private final SegmentsState state;
+    private final IdleSegmentScanner scanner;
     private final LoadOptions options;
     private final SegmentLoadListener listener;
     private final LongObjectMap<LoadMeter> bySegment = new LongObjectHashMap<>();
@@ -36,12 +45,14 @@ final class SegmentLoadTracker {
      */
     private long firstNewSegmentId;
 
-    private boolean inheritedReported;
+    private boolean hasEvictedMeters;
     private long ownedSinceMillis;
     private long writeReportMillis;
     private @Nullable Consumer<String> writeListener;
 
-    SegmentLoadTracker(LoadOptions options, SegmentLoadListener listener) {
+    SegmentLoadTracker(SegmentsState state, LoadOptions options, SegmentLoadListener listener) {
+        this.state = state;
+        this.scanner = new IdleSegmentScanner(state, this::reportIfIdle);
         this.options = options;
         this.listener = listener;
     }
@@ -50,7 +61,8 @@ final class SegmentLoadTracker {
         return meters.size();
     }
 
-    void onRecovered(SegmentsState state, long nowMillis) {
+    void onRecovered(long nowMillis) {
+        scanner.schedule(nowMillis + options.idleMillis());
         ownedSinceMillis = nowMillis;
         firstNewSegmentId = state.nextId();
     }
@@ -138,7 +150,7 @@ final class SegmentLoadTracker {
         long now = turn.now();
         LoadMeter meter = bySegment.get(target.id);
         if (meter == null) {
-            // The target has had no writes under this owner; otherwise it would have a meter.
+            // The target has had no recent writes under this owner; otherwise it would have a meter.
             long known = Math.max(ownedSinceMillis, target.createdMillis);
             meter = add(target, Math.min(now, Math.max(known, source.createdMillis)), now);
         }
@@ -155,11 +167,26 @@ final class SegmentLoadTracker {
     }
 
     private LoadMeter add(Segment segment, long startMillis, long nowMillis) {
+        if (meters.size() >= MIN_CAPACITY && meters.size() >= state.cacheCapacity()) {
+            evictMeter(nowMillis);
+        }
         LoadMeter meter = new LoadMeter(segment, options, startMillis, nowMillis);
         meter.index = meters.size();
         meters.add(meter);
         bySegment.put(segment.id, meter);
         return meter;
+    }
+
+    private void evictMeter(long nowMillis) {
+        LoadMeter oldest = meters.get(next % meters.size());
+        for (int i = 0; i < EVICTION_SAMPLES; i++) {
+            next = (next + 1) % meters.size();
+            LoadMeter meter = meters.get(next);
+            oldest = meter.lastWriteMillis() < oldest.lastWriteMillis() ? meter : oldest;
+        }
+        removeMeter(oldest.segment);
+        hasEvictedMeters = true;
+        scanner.schedule(nowMillis + options.idleMillis());
     }
 
     private void report(LoadMeter meter, Turn<SegmentCommand, SegmentReply> turn) {
@@ -172,11 +199,8 @@ final class SegmentLoadTracker {
         turn.afterCommit(() -> listener.report(segment, load));
     }
 
-    /**
-     * Reports segments that have become idle. Returns true exactly once, when the caller must pass all segments to
-     * {@link #reportIfInherited}.
-     */
-    boolean tick(Turn<SegmentCommand, SegmentReply> turn) {
+    /** Reports segments that have become idle. */
+    void tick(Turn<SegmentCommand, SegmentReply> turn) {
         for (int left = Math.min(MAX_METERS_PER_TICK, meters.size()); left > 0; left--) {
             next = next < meters.size() ? next : 0;
             LoadMeter meter = meters.get(next);
@@ -187,16 +211,16 @@ final class SegmentLoadTracker {
                 next++;
             }
         }
-        boolean due = !inheritedReported && turn.now() - ownedSinceMillis >= options.idleMillis();
-        inheritedReported |= due;
-        return due;
+        scanner.tick(turn);
     }
 
-    void reportIfInherited(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
-        if (segment.id < firstNewSegmentId
-                && isMeasured(segment)
-                && !segment.sealed
-                && bySegment.get(segment.id) == null) {
+    private void reportIfIdle(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
+        if (!isMeasured(segment) || segment.sealed || bySegment.containsKey(segment.id)) {
+            return;
+        }
+        if (hasEvictedMeters && turn.now() - segment.lastModifiedMillis < options.idleMillis()) {
+            scanner.schedule(turn.now() + options.idleMillis());
+        } else if (hasEvictedMeters || segment.id < firstNewSegmentId) {
             long owned = turn.now() - ownedSinceMillis;
             send(segment.name, SegmentLoad.idle(segment.scaleType, owned, turn.now()), turn);
         }

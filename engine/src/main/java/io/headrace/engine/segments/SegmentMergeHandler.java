@@ -146,9 +146,7 @@ final class SegmentMergeHandler {
         }
         if (tiering != null) {
             tiering.onSegmentRemoved(source, turn);
-            if (target.logBytes > 0) {
-                tiering.onMerged(target, turn);
-            }
+            tiering.onMerged(target, turn);
         }
         reads.rejectAll(source, turn);
         connections.detach(source);

@@ -6,6 +6,7 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.BindingRegistry.WaitingRead;
 import io.headrace.engine.segments.SegmentCommand.Read;
 import io.headrace.engine.segments.tier.ChunkFetcher;
+import io.headrace.engine.state.NotInMemory;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
@@ -29,11 +30,11 @@ final class SegmentReadHandler {
     SegmentReadHandler(
             ByteBufAllocator allocator,
             BindingRegistry connections,
-            DamageTable damage,
+            SegmentsState state,
             @Nullable ChunkFetcher chunks) {
-        this.reader = new PieceReader(allocator, chunks);
+        this.reader = new PieceReader(allocator, state.inline(), chunks);
         this.connections = connections;
-        this.damage = damage;
+        this.damage = state.damage();
         this.chunks = chunks;
     }
 
@@ -139,6 +140,8 @@ final class SegmentReadHandler {
             turn.replyAfter(requiredFrame, replyTo, new SegmentReply.Data(found.bytes(), atTail, endOfSegment));
         } else if (woken) {
             turn.executeLater(command, replyTo);
+        } else if (result instanceof PieceReader.InRows missing) {
+            throw new NotInMemory(missing.rows());
         } else if (result instanceof PieceReader.InFrame missing) {
             turn.executeWhenLoaded(missing.frame(), command, replyTo);
         } else if (result instanceof PieceReader.InChunk missing && chunks != null) {

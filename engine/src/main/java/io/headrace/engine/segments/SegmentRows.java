@@ -233,12 +233,20 @@ public final class SegmentRows {
     }
 
     private static int marksOf(Segment segment) {
-        ExtentList extents = segment.extents;
-        boolean inChunks = extents != null && extents.count() > 1 && extents.isInChunk(0) && extents.isInChunk(1);
+
         return (segment.logBytes > 0 ? IN_LOG : 0)
-                | (inChunks ? IN_CHUNKS : 0)
+                | (startsWithSeveralChunks(segment.extents) ? IN_CHUNKS : 0)
                 | (segment.isTransient ? TRANSIENT : 0)
                 | (SegmentLoadTracker.isMeasured(segment) && !segment.sealed ? MEASURED : 0);
+    }
+
+    /** Ignores inline pieces, which are not joined. */
+    private static boolean startsWithSeveralChunks(@Nullable ExtentList extents) {
+        int found = 0;
+        for (int i = 0; extents != null && i < extents.count() && extents.isInChunk(i) && found < 2; i++) {
+            found += extents.isInStorage(i) ? 1 : 0;
+        }
+        return found == 2;
     }
 
     private static byte[] key(long id) {

@@ -81,10 +81,9 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         this.connections = new BindingRegistry(memory.pinnedBudget().newShare(memory.pinnedBytes()));
         this.cacheShare = memory.idleBudget().newShare(memory.idleBytes());
         this.state = new SegmentsState(cacheShare);
-        this.loads = new SegmentLoadTracker(options, reports);
+        this.loads = new SegmentLoadTracker(state, options, reports);
         this.tiering = tier == null ? null : new TieringManager(state, tier, allocator, this::executeOrDefer);
-        this.reads = new SegmentReadHandler(
-                allocator, connections, state.damage(), tiering == null ? null : tiering.fetcher());
+        this.reads = new SegmentReadHandler(allocator, connections, state, tiering == null ? null : tiering.fetcher());
         this.merges = new SegmentMergeHandler(state, connections, reads, loads, tiering);
         this.appends = new SegmentAppendHandler(connections, loads, reads, tiering);
         this.tables = new TableSegmentHandler(state);
@@ -104,8 +103,9 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public boolean changesManyRows(SegmentCommand command) {
-        return command instanceof SegmentCommand.TableOperation onTable
-                && onTable.command() instanceof TableCommand.Change;
+        return command instanceof InternalSegmentCommand.WriteInline
+                || (command instanceof SegmentCommand.TableOperation onTable
+                        && onTable.command() instanceof TableCommand.Change);
     }
 
     /**
@@ -204,6 +204,8 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.put(InternalSegmentCommand.LoadSegment.class, (load, replyTo, turn) -> state.find(load.number()));
         commands.put(InternalSegmentCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
                 .accept(turn));
+        commands.put(InternalSegmentCommand.WriteInline.class, (write, replyTo, turn) -> write.task()
+                .accept(turn));
         commands.put(InternalSegmentCommand.ScanSegments.class, this::scanSegments);
         commands.put(
                 InternalSegmentCommand.ExpireAttributes.class,
@@ -285,14 +287,6 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         }
     }
 
-    /** Starts a scan of all segments that have any of the given marks. */
-    private void scanSegments(int marks, Turn<SegmentCommand, SegmentReply> turn) {
-        turn.executeLater(
-                new InternalSegmentCommand.ScanSegments(
-                        1, marks, state.dirtySegments().lastSequence()),
-                ReplyTo.none());
-    }
-
     private void scanSegments(
             InternalSegmentCommand.ScanSegments scan,
             ReplyTo<? super SegmentReply> replyTo,
@@ -305,12 +299,12 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         Segment segment = marked.segment() == 0 ? null : state.find(marked.segment());
         if (segment == null) {
             // The segment may have been removed since it was marked.
-        } else if (scan.marks() == SegmentRows.MEASURED) {
-            loads.reportIfInherited(segment, turn);
+
         } else if (segment.isTransient && (segment.bindings == null || segment.bindings.owner == null)) {
             delete(segment, turn);
         } else if (tiering != null) {
             tiering.onSegmentScanned(segment, turn);
+            state.onScanned(segment);
         }
         if (tiering != null && scan.marks() == TieringManager.MARKS && (marked.next() == 0 || tiering.isFull())) {
             tiering.finishScan(marked.next() == 0 ? 0 : Math.max(marked.segment(), scan.from()));
@@ -565,21 +559,24 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
      */
     @Override
     public void recovered(Turn<SegmentCommand, SegmentReply> turn) {
-        loads.onRecovered(state, turn.now());
+        state.cache().onRecovered(turn.now());
+        loads.onRecovered(turn.now());
         attributes.onRecovered(turn.now());
         if (tiering != null) {
             tiering.onRecovered(turn);
         }
-        scanSegments(SegmentRows.TRANSIENT, turn);
+        turn.executeLater(
+                new InternalSegmentCommand.ScanSegments(
+                        1, SegmentRows.TRANSIENT, state.dirtySegments().lastSequence()),
+                ReplyTo.none());
     }
 
     @Override
     public void tick(Turn<SegmentCommand, SegmentReply> turn) {
+        state.cache().tick(turn.now());
         state.trim(EVICTION_CHECKS_PER_TICK, turn.committedFrame());
         sessions.tick(turn.now());
-        if (loads.tick(turn)) {
-            scanSegments(SegmentRows.MEASURED, turn);
-        }
+        loads.tick(turn);
         if (tiering != null) {
             tiering.tick(turn);
         }
@@ -593,6 +590,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     @Override
     public boolean pollLayoutChange() {
         return state.chunks().pollLayoutChange();
+    }
+
+    @Override
+    public boolean pollCheckpointRequest() {
+        return tiering != null && tiering.pollCheckpointRequest();
     }
 
     @Override

@@ -146,7 +146,7 @@ public final class SegmentsRepair {
 
     private List<Integer> missingPieces(ExtentList extents, Predicate<String> isStored) {
         List<Integer> pieces = IntStream.range(0, extents.count())
-                .filter(extents::isInChunk)
+                .filter(extents::isInStorage)
                 .boxed()
                 .toList();
         ChunkCatalog chunks = state.chunks();

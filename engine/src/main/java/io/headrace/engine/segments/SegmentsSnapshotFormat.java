@@ -17,7 +17,7 @@ import java.util.List;
  * {@code var} is an unsigned {@link Varint} and fixed-width numbers are big-endian.
  *
  * <pre>
- * snapshot   u8 version | var next segment ID
+ * snapshot   u8 version | from version 4: var next inline chunk number, var inline bytes | var next segment ID
  *            var length and UTF-8 bytes of the storage identity | i64 tag | var next chunk number
  *            var total chunk count | var growing chunk count | growing chunks, ascending by number
  *            var join count | joins, ascending by number
@@ -37,13 +37,22 @@ final class SegmentsSnapshotFormat {
     private static final int BASELINE_VERSION = 2;
 
     /** Has the same layout, and stands for {@link TierRecord.LabelsEnabled}. */
-    private static final int VERSION = 3;
+    private static final int LABELS_VERSION = 3;
+
+    /** Adds {@link InlineDataStore}, which is used only with labels. */
+    private static final int VERSION = 4;
 
     private SegmentsSnapshotFormat() {}
 
     /** Writes a snapshot. The state's rows must be up to date. */
     static void write(SegmentsState state, ByteBuf out) {
-        out.writeByte(state.chunks().hasLabels() ? VERSION : BASELINE_VERSION);
+        if (state.inline().wasUsed()) {
+            out.writeByte(VERSION);
+            Varint.write(out, state.inline().next());
+            Varint.write(out, state.inline().bytes());
+        } else {
+            out.writeByte(state.chunks().hasLabels() ? LABELS_VERSION : BASELINE_VERSION);
+        }
         Varint.write(out, state.nextId());
         writeChunks(state.chunks(), out);
         Varint.write(out, state.count());
@@ -115,6 +124,9 @@ final class SegmentsSnapshotFormat {
     static void read(ByteBuf in, SegmentsState state) {
         int version = in.readUnsignedByte();
         if (version == VERSION) {
+            state.inline().restore(Varint.read(in), Varint.read(in));
+        }
+        if (version == VERSION || version == LABELS_VERSION) {
             state.chunks().enableLabels(0);
         } else if (version != BASELINE_VERSION) {
             throw version < VERSION

@@ -33,6 +33,7 @@ public final class SegmentsState {
     private final CallOrder calls = new CallOrder();
     private final ChunkCatalog chunks = new ChunkCatalog(this, new ChunkRows(rowStore));
     private final SegmentRows rows = new SegmentRows(rowStore);
+    private final InlineDataStore inline = new InlineDataStore(this, rowStore);
     private final DamageTable damage = new DamageTable();
     private final SegmentCache cache;
 
@@ -129,6 +130,17 @@ public final class SegmentsState {
         cache.trim(maxSegments, committedFrame);
     }
 
+    SegmentCache cache() {
+        return cache;
+    }
+
+    /** Evicts a segment soon that a background scan has loaded, unless it has changed or is used again. */
+    public void onScanned(Segment segment) {
+        if (segment.lastChangeFrame == 0) {
+            cache.expire(segment);
+        }
+    }
+
     /** Evicts segments during recovery, when all applied records are committed and no segment is in use. */
     void trimAll() {
         absentNames.clear();
@@ -174,7 +186,7 @@ public final class SegmentsState {
     }
 
     /** Returns all rows: segments, chunks, table entries, and attributes and pieces that are not stored inline. */
-    LayeredState rowStore() {
+    public LayeredState rowStore() {
         return rowStore;
     }
 
@@ -186,6 +198,11 @@ public final class SegmentsState {
     /** Returns the metadata of the chunks in long-term storage. */
     public ChunkCatalog chunks() {
         return chunks;
+    }
+
+    /** Returns the segment data that is stored in rows. */
+    public InlineDataStore inline() {
+        return inline;
     }
 
     /** Returns the known damaged ranges in long-term storage. */
@@ -249,8 +266,12 @@ public final class SegmentsState {
 
     private static boolean hasData(int type) {
         return switch (type) {
-            case DataRecord.APPEND, DataRecord.APPEND_PART, TableRecord.PUT, TableRecord.PUT_PART, TableRecord.REMOVE ->
-                true;
+            case DataRecord.APPEND,
+                    DataRecord.APPEND_PART,
+                    DataRecord.INLINE,
+                    TableRecord.PUT,
+                    TableRecord.PUT_PART,
+                    TableRecord.REMOVE -> true;
             default -> false;
         };
     }
@@ -295,6 +316,7 @@ public final class SegmentsState {
                 splitAppendOffset = splitAppendOffset < 0 ? segment.length : splitAppendOffset;
                 append(segment, body.readableBytes(), frame, offset + body.readerIndex() - start);
             }
+            case DataRecord.INLINE -> inline.applyInline(DataRecord.Inline.read(body), frame);
             default -> changeTable(type, body, frame);
         }
     }
@@ -338,6 +360,7 @@ public final class SegmentsState {
         add(
                 TierRecord.DamageCleared.class,
                 (cleared, frame) -> damage.remove(cleared.segmentId(), cleared.from(), cleared.to()));
+        add(TierRecord.Spilled.class, inline::applySpilled);
         chunks.registerHandlers();
         handlers.check();
     }
@@ -412,6 +435,7 @@ public final class SegmentsState {
             target.times.add(target.length, record.time());
             target.length += source.length;
             target.logBytes += source.logBytes;
+            inline.onSegmentMerged(source, target);
             target.lastModifiedMillis = record.time();
             // Most transactions are merged before any of their data is flushed, so avoid scanning all open chunks for
             // them.
@@ -440,6 +464,9 @@ public final class SegmentsState {
             });
             segment.extents.removeChunks(unused);
             chunks.markUnused(unused, frame);
+            if (segment.inlineBytes > 0) {
+                inline.recount(segment);
+            }
             if (segment.extents.count() == 0) {
                 segment.extents = null;
             }
@@ -489,6 +516,7 @@ public final class SegmentsState {
         bytes += length - segment.length;
         segment.length = length;
         segment.extents = extents;
+        inline.recount(segment);
         segment.times.dropFrom(length);
         damage.remove(segment.id, length, Long.MAX_VALUE);
         cache.markDirty(segment);

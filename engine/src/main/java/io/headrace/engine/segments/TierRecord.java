@@ -72,4 +72,16 @@ public sealed interface TierRecord extends SegmentRecord {
      */
     @TypeId(51)
     record LabelsEnabled() implements TierRecord {}
+
+    /**
+     * Replaces inline chunks with a complete chunk.
+     *
+     * @param sources the inline chunks in segment order, each with the number of its <em>last</em> bytes that were copied
+     */
+    @TypeId(61)
+    record Spilled(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
+        public Spilled {
+            sources = List.copyOf(sources);
+        }
+    }
 }

@@ -16,10 +16,13 @@
  * single flushed offset, merging a transaction that is already in a chunk would require flushing it again. All pieces
  * in a chunk belong to one segment, so the chunk is deleted when that segment drops the last of them.
  *
+ * <p>A very small chunk can be <em>inline</em>: a row in {@code InlineDataStore} instead of a file.
+ *
  * <p><b>Segment cache.</b> A segment is stored as a row. While in use it is also cached as an object, which may be
  * newer than the row ({@code SegmentCache}). The object is pinned while the segment has a bound writer, a waiting read,
  * data awaiting a flush, or an uncommitted change. Across all partitions, idle objects may use an eighth of the heap
- * and are evicted in LRU order. Objects pinned by connections may use a quarter; beyond that, new writers are rejected.
+ * and are evicted in LRU order, or after a few minutes without use.
+ * Objects pinned by connections may use a quarter; beyond that, new writers are rejected.
  * An append therefore never loads a row. Code that keeps a segment object beyond the current turn must pin it to
  * prevent eviction.
  *

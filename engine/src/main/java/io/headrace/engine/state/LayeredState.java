@@ -85,6 +85,16 @@ public final class LayeredState implements KeyedState {
         }
     }
 
+    /** Returns the number of layers that have been written to the base. */
+    public long generation() {
+        return generation;
+    }
+
+    /** Returns a {@link #generation} in which the base contains all changes so far. */
+    public long generationWithChanges() {
+        return generation + (frozen == null ? 0 : 1) + (newest.bytes() == 0 ? 0 : 1);
+    }
+
     /** Creates an empty container for the rows to be loaded for a command. */
     public LoadedRows newLoadedRows() {
         return new LoadedRows(generation);

@@ -5,7 +5,6 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.StreamRows.Due;
 import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.StreamName;
-import io.headrace.engine.streams.api.StreamReply;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,15 +48,7 @@ final class CheckScheduler {
             return;
         }
         isScanPending = true;
-        c.turn().executeLater(new InternalCommand.CheckDueStreams(), new ReplyTo<StreamReply>() {
-            @Override
-            public void reply(StreamReply reply) {}
-
-            @Override
-            public void lost(String reason) {
-                isScanPending = false;
-            }
-        });
+        c.turn().executeLater(new InternalCommand.CheckDueStreams(), ReplyTo.ifLost(reason -> isScanPending = false));
     }
 
     /**

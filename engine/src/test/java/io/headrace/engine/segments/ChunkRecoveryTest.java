@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.log.Epochs;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkStorage;
@@ -226,6 +227,49 @@ final class ChunkRecoveryTest {
         assertThat(rebuilt(FIRST).attribute(mark)).isEqualTo(100);
     }
 
+    private void enableInlineData() {
+        partition.enableInlineData(new InlineLimits(1_000, 2_000, 1 << 20));
+        partition.open(FIRST);
+    }
+
+    @Test
+    void reportsUnsavedRowsBeforeRecoveredChunkAsLost() {
+        enableInlineData();
+        appendAndFlush(FIRST, 200);
+        checkpoint = partition.copyState();
+        appendAndFlush(FIRST, 300);
+        appendAndFlush(FIRST, 5_000);
+
+        assertThat(rebuild().finish(rebuilt(FIRST).id).lost()).isEqualTo(300);
+        assertThat(intactRuns(FIRST)).isEqualTo(Map.of(0, 300, 600, 5_600));
+    }
+
+    /** The last row is spilled before a checkpoint has its event number. */
+    @Test
+    void recoversSpilledRowsOnlyIfTheyWereSaved() {
+        enableInlineData();
+        for (int i = 0; i < 3; i++) {
+            appendAndFlush(FIRST, 900);
+        }
+        rebuild();
+        assertThat(intactRuns(FIRST)).isEqualTo(Map.of(0, 1_900));
+    }
+
+    @Test
+    void reducesDamagedStateStreamToSnapshotInRows() {
+        enableInlineData();
+        appendAndFlush(FIRST, 200);
+        appendAndFlush(FIRST, 200);
+        partition.append(FIRST, 300);
+        checkpoint = partition.copyState();
+
+        rebuild().restoreSnapshot(FIRST, 150, 250, new UUID(1, 1));
+
+        assertThat(checkpoint.state().inline().read(rebuilt(FIRST), List.of(0)).array())
+                .isEqualTo(Arrays.copyOfRange(partition.expected(FIRST), 150, 250));
+        assertThat(checkpoint.state().inline().bytes()).isEqualTo(150);
+    }
+
     static IntStream seeds() {
         return IntStream.range(0, 24);
     }
@@ -237,6 +281,10 @@ final class ChunkRecoveryTest {
         SplittableRandom random = new SplittableRandom(seed);
         boolean isComplete = seed % 2 == 0;
         Set<Integer> boundaries = new HashSet<>(Set.of(0, 100));
+        if (seed % 4 == 1) {
+            partition.enableInlineData(new InlineLimits(30_000, 50_000, 1 << 20));
+            partition.open(FIRST);
+        }
         int checkpointStep = random.nextInt(40);
         for (int step = 0; step < 50; step++) {
             int action = random.nextInt(isComplete ? 6 : 8);

@@ -5,6 +5,7 @@ import static io.headrace.engine.segments.TieredPartition.FIRST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
@@ -49,9 +50,13 @@ class ChunkRewriteTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
+    @ValueSource(ints = {1, 2, 3, 4, 5})
     void erasesTruncatedBytesAndKeepsAllOthers(int seed) throws IOException {
         Random random = new Random(seed);
+        if (seed > 3) {
+            partition.inlineLimits = new InlineLimits(60_000, 100_000, 1 << 20);
+            restart();
+        }
         for (int round = 0; round < 25; round++) {
             for (int i = random.nextInt(4); i >= 0; i--) {
                 write(random);

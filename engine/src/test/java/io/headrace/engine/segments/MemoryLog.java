@@ -46,7 +46,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
     /** The snapshot and rows of each checkpoint. */
     private final Map<Checkpoint, byte[][]> checkpoints = new HashMap<>();
 
-    private List<Checkpoint> published = List.of();
+    List<Checkpoint> published = List.of();
     private long epoch;
     private long firstFrame = 1;
 

@@ -243,4 +243,11 @@ class RecordFormatTest {
                 .isInstanceOf(LogException.class)
                 .hasMessageContaining(message);
     }
+
+    @Test
+    void encodesInlineRecords() {
+        assertThat(hex(new DataRecord.Inline(1, 2, text("a")))).isEqualTo("60 010000000000000001000000000000000261");
+        assertThat(hex(SegmentRecord.CODEC.record(new TierRecord.Spilled(1, 2, 3, List.of(new Chunk.Source(4, 5))))))
+                .isEqualTo("61 0100000000000000010000000000000002000000000000000300000001000000000000000400000005");
+    }
 }

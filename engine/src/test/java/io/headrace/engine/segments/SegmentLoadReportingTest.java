@@ -263,14 +263,15 @@ class SegmentLoadReportingTest {
         write(A, 19 * MINUTE, 1, 1);
         assertThat(rig.reports.get(0).load().ageMillis()).isEqualTo(2 * MINUTE);
         assertThat(rig.reports).allMatch(report -> report.segment().equals(A));
-        write(A, MINUTE, 1, 1);
+        // The scan reaches the second segment in its second tick.
+        write(A, MINUTE + 1_000, 1, 1);
         assertThat(rig.reports).filteredOn(report -> report.segment().equals(B)).hasSize(1);
         SegmentLoad idleLoad = rig.reports.stream()
                 .filter(report -> report.segment().equals(B))
                 .findFirst()
                 .orElseThrow()
                 .load();
-        assertThat(idleLoad).isEqualTo(SegmentLoad.idle(2, 20 * MINUTE, idleLoad.atMillis()));
+        assertThat(idleLoad).isEqualTo(SegmentLoad.idle(2, 20 * MINUTE + 1_000, idleLoad.atMillis()));
         write(A, 5 * MINUTE, 1, 1);
         assertThat(rig.reports).filteredOn(report -> report.segment().equals(B)).hasSize(1);
     }
@@ -286,5 +287,39 @@ class SegmentLoadReportingTest {
 
         append(A, 1, 10);
         assertThat(written).hasSize(3);
+    }
+
+    @Test
+    void limitsMetersWithoutMissingBusyOrIdleSegments() {
+        open(A, 2);
+        int count = 2 * SegmentLoadTracker.MIN_CAPACITY;
+        for (int i = 0; i < count; i++) {
+            open("s/many/" + i, 2);
+            rig.now += 100;
+            append(A, 1, 1);
+        }
+        assertThat(rig.machine.measuredSegments()).isEqualTo(SegmentLoadTracker.MIN_CAPACITY);
+        assertThat(lastReport().load().atMillis()).isEqualTo(1_000_000 + 2 * MINUTE);
+
+        advanceTime(1_000 * MINUTE);
+
+        assertThat(rig.reports.stream()
+                        .filter(report -> report.load().silent())
+                        .map(SegmentsTestRig.Report::segment)
+                        .distinct())
+                .hasSize(count + 1);
+    }
+
+    @Test
+    void reportsOneInheritedSegmentPerTick() {
+        for (int i = 0; i < 100; i++) {
+            open("s/many/" + i, 2);
+        }
+        rig.crash();
+        rig.now += 20 * MINUTE;
+        for (int i = 1; i <= 100; i++) {
+            rig.tick();
+            assertThat(rig.reports).hasSize(i);
+        }
     }
 }

@@ -192,10 +192,10 @@ class SnapshotFormatTest {
 
     @Test
     void rejectsUnknownVersion() {
-        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 4);
+        ByteBuf unknown = bytes(SNAPSHOT_BYTES).setByte(0, 5);
         assertThatThrownBy(() -> SegmentsSnapshotFormat.read(unknown, new SegmentsState(1)))
                 .isInstanceOf(LogException.class)
-                .hasMessageContaining("unsupported version 4, expected 3: the data has a newer format");
+                .hasMessageContaining("unsupported version 5, expected 4: the data has a newer format");
     }
 
     @Test
@@ -217,5 +217,17 @@ class SnapshotFormatTest {
             assertThatThrownBy(() -> SegmentsSnapshotFormat.read(snapshot, new SegmentsState(1)))
                     .hasMessageContainingAll("before 0.3.0", "headrace mirror");
         }
+    }
+
+    @Test
+    void storesInlineTotals() {
+        String vector = "04 8280808020 64 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 01 00";
+        SegmentsState state = new SegmentsState(1);
+        SegmentsSnapshotFormat.read(bytes(vector), state);
+        assertThat(state.inline().next()).isEqualTo((1L << 33) + 2);
+        assertThat(state.inline().bytes()).isEqualTo(100);
+        ByteBuf written = Unpooled.buffer();
+        SegmentsSnapshotFormat.write(state, written);
+        assertThat(written).isEqualTo(bytes(vector));
     }
 }

@@ -7,6 +7,7 @@ import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
@@ -43,7 +44,7 @@ final class TieredPartition implements AutoCloseable {
             new TierOptions(64 << 10, 20, 1 << 20, new TierLimits(256 << 10, 512 << 10, 1 << 20, 4, 2, 200, 3));
 
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-    private final MemoryLog log = new MemoryLog(tasks);
+    final MemoryLog log = new MemoryLog(tasks);
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
 
     /** Whether the next direct buffer allocation fails. */
@@ -70,6 +71,11 @@ final class TieredPartition implements AutoCloseable {
 
     /** Whether the cluster's feature level permits labels. */
     boolean mayEnableLabels;
+
+    /** The limits of the next owner. */
+    InlineLimits inlineLimits = InlineLimits.of(0);
+
+    boolean mayInline = true;
 
     private Partition<SegmentCommand, SegmentReply> partition;
     private boolean serving;
@@ -143,6 +149,8 @@ final class TieredPartition implements AutoCloseable {
                         options,
                         blocks,
                         () -> mayEnableLabels,
+                        inlineLimits,
+                        () -> mayInline,
                         now -> status = now),
                 SegmentMemoryLimits.ofIdle(idleSegments));
         PartitionOptions bounds = new PartitionOptions(4, 8 << 20, 2 << 20, 1 << 20, 1000);
@@ -167,7 +175,7 @@ final class TieredPartition implements AutoCloseable {
                 });
     }
 
-    private long now() {
+    long now() {
         return inLockstep ? virtualMillis : System.currentTimeMillis();
     }
 
@@ -216,6 +224,12 @@ final class TieredPartition implements AutoCloseable {
     /** Crashes the current owner and starts a new one with the given storage, which may be null. */
     void restartWith(@Nullable ChunkStorage next) {
         storage = next;
+        crash();
+    }
+
+    /** Crashes the current owner and starts one that stores small flushes in rows. */
+    void enableInlineData(InlineLimits limits) {
+        inlineLimits = limits;
         crash();
     }
 
@@ -322,7 +336,9 @@ final class TieredPartition implements AutoCloseable {
     void awaitFlushed() {
         runUntil(
                 "all data is flushed",
-                () -> status.state() == TierStatus.State.RUNNING && status.logBytes() == 0 && status.chunks() > 0);
+                () -> status.state() == TierStatus.State.RUNNING
+                        && status.logBytes() == 0
+                        && status.chunks() + status.inlineBytes() > 0);
     }
 
     /** Stops committing frames, or resumes for later ones. */

@@ -28,9 +28,9 @@ class DamagedDataTest {
         assumeThat(Server.isHeadrace())
                 .as("requires access to the server's chunk files")
                 .isTrue();
-        // Without references, the data is in the chunk file, at a known position.
-        try (HeadraceProcess server =
-                        Server.startHeadrace("damaged-data", "--tier2-delay", "100ms", "--write-once-kib", "0");
+        // Without references and inline data, the data is in the chunk file, at a known position.
+        try (HeadraceProcess server = Server.startHeadrace(
+                        "damaged-data", "--tier2-delay", "100ms", "--write-once-kib", "0", "--tier2-inline-mib", "0");
                 Client client = new Client(server)) {
             client.createStream("s", 1);
             // Write more than 1 MiB so that the server records an event boundary.

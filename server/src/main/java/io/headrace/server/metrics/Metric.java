@@ -69,6 +69,7 @@ public enum Metric {
     STORAGE_BACKLOG_BYTES(Type.GAUGE, "Bytes in the log not yet written to long-term storage", "partition"),
     STORAGE_BACKLOG_AGE_SECONDS(Type.GAUGE, "Age of the oldest data not yet written to long-term storage", "partition"),
     STORAGE_CHUNKS(Type.GAUGE, "Chunks in long-term storage", "partition"),
+    STORAGE_INLINE_BYTES(Type.GAUGE, "Size of the small writes that are stored in checkpoints", "partition"),
     STORAGE_DAMAGED_BYTES(Type.GAUGE, "Bytes known to be corrupt or missing, including skipped ranges", "partition"),
     STORAGE_RETAINED_BYTES(Type.GAUGE, "Size of the journal files that only long-term storage retains"),
     STORAGE_OBSOLETE_BYTES(Type.GAUGE, "Bytes in retained files that no chunk refers to"),

@@ -130,6 +130,7 @@ public final class NodeMetrics {
         samples.add(Metric.STORAGE_BACKLOG_BYTES, status.logBytes(), partition);
         samples.add(Metric.STORAGE_BACKLOG_AGE_SECONDS, status.waitingMillis() / MILLIS_PER_SECOND, partition);
         samples.add(Metric.STORAGE_CHUNKS, status.chunks(), partition);
+        samples.add(Metric.STORAGE_INLINE_BYTES, status.inlineBytes(), partition);
         samples.add(
                 Metric.STORAGE_DAMAGED_BYTES,
                 status.damage().stream()

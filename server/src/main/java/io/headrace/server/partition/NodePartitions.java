@@ -9,6 +9,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.streams.StreamsMachine;
 import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.InternalCommand.ReportLoad;
@@ -174,7 +175,12 @@ public final class NodePartitions {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
                 (segment, load) -> ReportLoad.of(segment, load).ifPresent(report -> send(report, loop)),
-                tier2.createTier(name, loop, self, () -> featureLevel.get().supports(FeatureLevel.COMPRESSION)),
+                tier2.createTier(
+                        name,
+                        loop,
+                        self,
+                        InlineLimits.of(((long) settings.get(Settings.TIER2_INLINE_MIB) << 20) / segments.count()),
+                        featureLevel),
                 segmentMemory);
         long retentionMillis = settings.get(Settings.RETENTION_CHECK_INTERVAL).toMillis();
         machine.setWriteListener(StreamsOptions.writeReportMillis(retentionMillis), segment -> {

@@ -5,6 +5,7 @@ import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.tier.FlushProgress;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
@@ -27,6 +28,7 @@ import io.headrace.tiering.claim.TokenIssuer;
 import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.tiering.retained.RetainedDirectory;
 import io.headrace.tiering.retained.RetainedFileManager;
+import io.headrace.verticles.cluster.FeatureLevel;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -44,6 +46,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +85,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     private final Optional<RetainedFileManager> retained;
     private final Map<String, TierStatus> partitions = new ConcurrentHashMap<>();
+    private volatile boolean isLogLowOnSpace;
 
     private LongTermStorage(
             URI address,
@@ -267,7 +271,11 @@ public final class LongTermStorage implements AutoCloseable {
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
     public TierContext createTier(
-            String partition, Loop loop, Consumer<SegmentCommand> self, BooleanSupplier mayEnableLabels) {
+            String partition,
+            Loop loop,
+            Consumer<SegmentCommand> self,
+            InlineLimits inlineLimits,
+            Supplier<FeatureLevel> level) {
         partitions.put(partition, TierStatus.NEW);
         return new TierContext(
                 partition,
@@ -276,7 +284,9 @@ public final class LongTermStorage implements AutoCloseable {
                 self,
                 options,
                 budgets,
-                mayEnableLabels,
+                () -> level.get().supports(FeatureLevel.COMPRESSION),
+                inlineLimits,
+                () -> !isLogLowOnSpace && level.get().supports(FeatureLevel.MANY_STREAMS),
                 status -> partitions.put(partition, status));
     }
 
@@ -322,14 +332,15 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /**
-     * Returns whether writers must be paused because of the backlog or another condition.
+     * Returns whether writers must be paused because of the backlog or a lack of space for the log.
      *
-     * @param otherCondition whether another condition requires a pause
+     * @param lowOnSpace whether the log lacks space, in which case flushes do not add inline data to it
      */
-    public boolean shouldPauseWriters(BooleanSupplier otherCondition) {
+    public boolean shouldPauseWriters(BooleanSupplier lowOnSpace) {
+        isLogLowOnSpace = lowOnSpace.getAsBoolean();
         long waiting =
                 partitions.values().stream().mapToLong(TierStatus::backlogBytes).sum();
-        return limiter.shouldPause(waiting, this::problem) || otherCondition.getAsBoolean();
+        return limiter.shouldPause(waiting, this::problem) || isLogLowOnSpace;
     }
 
     /** Returns the combined progress of all partitions. */
@@ -407,6 +418,11 @@ public final class LongTermStorage implements AutoCloseable {
                 .put(
                         "obsoleteBytes",
                         retained.map(RetainedFileManager::obsoleteBytes).orElse(0L))
+                .put(
+                        "inlineBytes",
+                        partitions.values().stream()
+                                .mapToLong(TierStatus::inlineBytes)
+                                .sum())
                 .put("compressionRatio", compressionRatio())
                 .put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))

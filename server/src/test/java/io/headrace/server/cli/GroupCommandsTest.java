@@ -252,7 +252,7 @@ final class GroupCommandsTest extends CommandTest {
         JsonObject tier = ok("tier -o json").json();
         assertThat(tier.getString("state")).isEqualTo("running");
         assertThat(tier.getString("address")).startsWith("file:");
-        assertThat(ok("tier").out()).contains("backlog limit ", "problem ");
+        assertThat(ok("tier").out()).contains("backlog limit ", "inline data ", "problem ");
         environment.put("HEADRACE_HTTP", server.controller().getAuthority());
         assertThat(fails("tier")).contains("--http HOST:PORT");
     }

@@ -72,6 +72,8 @@ final class SecuredServerTest {
                         "on",
                         "tier2-delay",
                         "100ms",
+                        "tier2-inline-mib",
+                        "0",
                         "audit-log",
                         file.toString()),
                 Map.of(),

@@ -81,7 +81,8 @@ final class ColdStreamFixture {
     }
 
     private static String event(StreamName stream, int number) {
-        return number + " of " + stream + ".";
+        // The padding makes the flush too large to be stored inline.
+        return number + " of " + stream + ".".repeat(number == DAMAGED ? 16 << 10 : 1);
     }
 
     private static List<String> events(StreamName stream) {

@@ -5,6 +5,9 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import java.net.URI;
@@ -37,10 +40,25 @@ final class DefaultClusterIT {
                     HeadraceClient client = HeadraceClient.connect(
                             ClientOptions.of(controllers(cluster)).withDeadline(Duration.ofMinutes(5)));
                     ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), SLOWDOWN)) {
+                writeChunk(client);
                 failOver(cluster, hdfs, traffic);
                 traffic.check();
             }
         }
+    }
+
+    /** The traffic may be slow enough to be stored inline. */
+    private static void writeChunk(HeadraceClient client) {
+        StreamName stream = new StreamName("large", "events");
+        client.administration().createScope("large").ignoreElement().blockingAwait();
+        client.administration()
+                .createStream(stream, StreamConfiguration.fixed(1))
+                .ignoreElement()
+                .blockingAwait();
+        client.writer(stream, Serializers.utf8())
+                .write("x".repeat(64 << 10))
+                .ignoreElement()
+                .blockingAwait();
     }
 
     private static URI[] controllers(ProcessCluster cluster) {

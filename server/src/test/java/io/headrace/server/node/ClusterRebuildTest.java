@@ -222,6 +222,34 @@ final class ClusterRebuildTest {
     }
 
     @Test
+    void recoversInlineEventsAndGroupPosition() throws Exception {
+        cluster.stopNodes();
+        cluster.startNode("tier2-inline-mib", "1");
+        cluster.write("shop/orders", 100, 110);
+        cluster.awaitOutput("tier --output json", "\"inlineBytes\":170,");
+        cluster.expect(0, "reader-group create shop/billing shop/orders");
+        assertThat(consumeThrough(109)).isEqualTo(events(0, 110));
+        cluster.write("shop/orders", 110, 120);
+        // A later chunk shows that the status is recent enough to include these events.
+        cluster.createStream("shop/large");
+        String large = "x".repeat(20_000);
+        assertThat(cluster.run("write shop/large", large).exitCode()).isZero();
+        eventually(() -> cluster.isInChunk(large));
+        cluster.awaitOutput("tier --output json", "\"logBytes\":0,");
+        cluster.checkpointAndStopNodes();
+        loseZooKeeperAndBookies();
+
+        assertThat(cluster.expect(0, rebuild + " --apply"))
+                .contains("shop/billing: continues")
+                .doesNotContain("are lost");
+
+        cluster.startNode();
+        assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 120));
+        assertThat(consumeThrough(119)).isEqualTo(events(110, 120));
+        cluster.expect(0, "verify");
+    }
+
+    @Test
     void abortsOpenTransactionThatLostEvents() throws Exception {
         StreamName orders = new StreamName("shop", "orders");
         UUID id;

@@ -22,8 +22,12 @@ final class HdfsClusterTest {
             hdfs.run(HdfsProcess.Command.AWAIT_READY);
             String tier2 = hdfs.address().resolve("headrace").toString();
 
-            cluster.startNode("tier2", tier2);
+            cluster.startNode("tier2", tier2, "tier2-inline-mib", "1");
+            cluster.createStream("shop/small");
+            cluster.write("shop/small", 0, 1);
             cluster.createStream("shop/orders");
+            String large = "x".repeat(20_000) + "\n";
+            assertThat(cluster.run("write shop/orders", large).exitCode()).isZero();
             cluster.write("shop/orders", 0, 100);
             cluster.awaitOutput("tier --output json", "\"chunks\":1,");
             cluster.awaitOutput("tier --output json", "\"logBytes\":0,");
@@ -42,7 +46,8 @@ final class HdfsClusterTest {
                     "new",
                     "data",
                     directory.resolve("empty").toString());
-            assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 200));
+            assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(large + events(0, 200));
+            assertThat(cluster.expect(0, "read shop/small")).isEqualTo(events(0, 1));
         }
     }
 }

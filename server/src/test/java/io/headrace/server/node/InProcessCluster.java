@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
 
 /** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
 final class InProcessCluster implements AutoCloseable {
-    /** Starts quickly, and moves data to long-term storage almost immediately. */
+    /** Starts quickly, and moves even a few events to chunks almost immediately. */
     static final ClusterSpec SMALL = ClusterSpec.defaults()
             .withPartitions(2, 1)
             .withQuorums("1/1/1")
             .withoutHazelcast()
-            .with("tier2-delay", "100ms");
+            .with("tier2-delay", "100ms")
+            .with("tier2-inline-mib", "0");
 
     final Path tier2;
 

@@ -14,6 +14,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
@@ -149,6 +150,8 @@ class TieredLogTest {
                         command -> logs.loop().execute(() -> partition().submit(command, ignoreReply)),
                         new TierOptions(4 << 20, 1, 512L << 20, TierLimits.DEFAULT),
                         TierBudgets.ofBlockCache(16 << 20),
+                        () -> true,
+                        InlineLimits.of(0),
                         () -> true,
                         newStatus -> status = newStatus));
         return new Partition<>(

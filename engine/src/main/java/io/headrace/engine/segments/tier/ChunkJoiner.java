@@ -177,6 +177,9 @@ final class ChunkJoiner {
         long bytes = 0;
         int loadedTo = 0;
         for (int i = Math.max(0, extents.count() - MAX_SCANNED_PIECES); i < extents.count(); i++) {
+            if (extents.isInline(i)) {
+                continue;
+            }
             if (extents.isInChunk(i)
                     && (run.containsKey(extents.chunk(i)) || (last != null && extents.chunk(i) == last.number()))) {
                 // A chunk can reappear after a piece merged from another segment. A join remaps all of its pieces.
@@ -238,7 +241,7 @@ final class ChunkJoiner {
 
     /** Returns whether a piece may be in a small, complete chunk, without reading the chunk's row. */
     private boolean mayBeSmall(Segment segment, ExtentList extents, int index) {
-        return extents.isInChunk(index)
+        return extents.isInStorage(index)
                 && extents.end(index, segment.length()) - extents.offset(index) <= limits.rolloverBytes() / 2
                 && state.chunks().growing(extents.chunk(index)) == null;
     }

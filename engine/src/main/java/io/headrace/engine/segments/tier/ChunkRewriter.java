@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@link InternalSegmentCommand.EraseTruncated}: visits every segment, and replaces each chunk that has both
- * truncated and live bytes with a copy of the live ones. Joins pause meanwhile, because they would carry truncated bytes
+ * truncated and live bytes with a copy of the live ones. Joins and spills pause meanwhile, because they would carry truncated bytes
  * into new chunks.
  *
  * <p>A copy is logged only when it is complete. After a crash it is an orphan, and the caller repeats the command.
@@ -37,6 +37,8 @@ final class ChunkRewriter {
     private final ChunkStorageAdapter access;
     private final StorageWriter writer;
     private final ChunkJoiner joiner;
+    private final InlineSpiller spiller;
+    private final InlineCheckpointScheduler checkpoints;
 
     private @Nullable ReplyTo<? super SegmentReply> caller;
 
@@ -48,11 +50,19 @@ final class ChunkRewriter {
     /** The live bytes of each unchecked chunk when the segment was reached. Later truncations add no work. */
     private final TreeMap<Long, Integer> liveBytes = new TreeMap<>();
 
-    ChunkRewriter(SegmentsState state, ChunkStorageAdapter access, StorageWriter writer, ChunkJoiner joiner) {
+    ChunkRewriter(
+            SegmentsState state,
+            ChunkStorageAdapter access,
+            StorageWriter writer,
+            ChunkJoiner joiner,
+            InlineSpiller spiller,
+            InlineCheckpointScheduler checkpoints) {
         this.state = state;
         this.access = access;
         this.writer = writer;
         this.joiner = joiner;
+        this.spiller = spiller;
+        this.checkpoints = checkpoints;
     }
 
     void start(ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
@@ -63,6 +73,7 @@ final class ChunkRewriter {
         caller = replyTo;
         segmentId = 0;
         joiner.setPaused(true);
+        spiller.setPaused(true);
         long changes = state.dirtySegments().lastSequence();
         schedule(later -> prepare(changes, later), turn);
     }
@@ -82,7 +93,7 @@ final class ChunkRewriter {
     /** Writes dirty segments first, because segments are enumerated by their rows. */
     private void prepare(long changes, Turn<SegmentCommand, SegmentReply> turn) {
         Step again = later -> prepare(changes, later);
-        if (state.chunks().joins().isEmpty()) {
+        if (state.chunks().joins().isEmpty() && !spiller.isBusy()) {
             schedule(state.dirtySegments().write(changes) ? this::visitNextSegment : again, turn);
         } else {
             waiting = again;
@@ -92,10 +103,17 @@ final class ChunkRewriter {
     private void visitNextSegment(Turn<SegmentCommand, SegmentReply> turn) {
         long id = state.rows().nextId(segmentId);
         if (id == 0) {
-            turn.replyConfirmed(finish(), SegmentReply.Ok.INSTANCE);
+            long generation = state.inline().wasUsed() ? state.rowStore().generationWithChanges() : 0;
+            if (state.rowStore().generation() < generation) {
+                checkpoints.request();
+            }
+            awaitRowsWritten(generation, turn);
             return;
         }
         Segment segment = state.find(id);
+        if (segment != null) {
+            trimInlinePiece(segment, turn);
+        }
         segmentId = id;
         if (segment != null && segment.startOffset() > 0) {
             writer.closeUnusedChunk(segment, turn);
@@ -104,11 +122,30 @@ final class ChunkRewriter {
         proceed(turn);
     }
 
+    /** The caller compacts the row store next, which erases only the rows whose removal has reached it. */
+    private void awaitRowsWritten(long generation, Turn<SegmentCommand, SegmentReply> turn) {
+        if (state.rowStore().generation() >= generation) {
+            turn.replyConfirmed(finish(), SegmentReply.Ok.INSTANCE);
+        } else {
+            waiting = later -> awaitRowsWritten(generation, later);
+        }
+    }
+
+    private void trimInlinePiece(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
+        ExtentList extents = segment.extents();
+        if (extents != null
+                && extents.count() > 0
+                && extents.isInline(0)
+                && extents.offset(0) < segment.startOffset()) {
+            state.inline().pack(segment, List.of(0), turn);
+        }
+    }
+
     /** Includes all chunks, because merges and out-of-order flushes put old bytes into chunks other than the first. */
     private void countLiveBytes(Segment segment) {
         ExtentList extents = segment.extents();
         for (int i = 0; extents != null && i < extents.count(); i++) {
-            if (extents.isInChunk(i)) {
+            if (extents.isInStorage(i)) {
                 liveBytes.merge(
                         extents.chunk(i), extents.liveBytes(i, segment.startOffset(), segment.length()), Integer::sum);
             }
@@ -198,6 +235,7 @@ final class ChunkRewriter {
         caller = null;
         liveBytes.clear();
         joiner.setPaused(false);
+        spiller.setPaused(false);
         return replyTo;
     }
 

@@ -10,6 +10,7 @@ import io.headrace.engine.segments.ExtentList;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkPage;
@@ -236,6 +237,13 @@ final class ChunkStorageAdapter {
                         labels,
                         tier.loop(),
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+    }
+
+    /** Marks a chunk for deletion whose first write has failed. */
+    void abandon(long chunk, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+        if (failure.kind() != StorageException.Kind.BAD_REQUEST) {
+            new TierRecord.ChunkAbandoned(chunk, epoch).logTo(turn);
+        }
     }
 
     private long epochOf(long chunk) {

@@ -7,6 +7,7 @@ import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ChunkDamage;
 import io.headrace.engine.segments.DamagedRange;
 import io.headrace.engine.segments.ExtentList;
+import io.headrace.engine.segments.InlineDataStore;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.Segment;
 import io.headrace.engine.segments.SegmentCommand;
@@ -55,13 +56,25 @@ final class ChunkVerifier {
         if (segment != null && extents != null && command.offset() < segment.length()) {
             long from = Math.max(command.offset(), segment.startOffset());
             for (int piece = extents.indexOf(from); piece < extents.count(); piece++) {
-                if (extents.isInChunk(piece)) {
+                if (extents.isInline(piece)) {
+                    // The row store verifies its checksums. After a failure, the partition is restored from a
+                    // checkpoint.
+                    int length = state.inline()
+                            .read(segment, InlineDataStore.runFrom(extents, piece))
+                            .readableBytes();
+                    long end = Math.max(segment.startOffset(), extents.offset(piece)) + length;
+                    turn.reply(replyTo, new SegmentReply.Verified(id, end, Math.min(length, end - from), 0, 0));
+                    return;
+                } else if (extents.isInChunk(piece)) {
                     read(step(segment, extents, piece, Math.max(from, extents.offset(piece)), replyTo));
                     return;
                 }
             }
         }
         turn.reply(replyTo, new SegmentReply.Verified(state.rows().nextId(id), 0, 0, 0, 0));
+        if (segment != null) {
+            state.onScanned(segment);
+        }
     }
 
     /** Writes dirty segments first, because verification enumerates segments by their rows. */

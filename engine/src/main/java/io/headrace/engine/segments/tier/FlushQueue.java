@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,15 @@ final class FlushQueue {
         if (pipeline.segment.logBytes() >= options.flushBytes() && !pipeline.delayed) {
             expedite(pipeline);
         }
+    }
+
+    /** Schedules an early flush for the matching segments, except delayed ones. */
+    void expediteAll(Predicate<FlushPipeline> filter) {
+        regular.stream().filter(filter).forEach(this::expedite);
+    }
+
+    boolean hasExpedited() {
+        return !expedited.isEmpty();
     }
 
     /** Adds a segment to the end of the early flush queue. */

@@ -168,7 +168,7 @@ final class OpenChunkManager {
                     listener.onOpened(pipeline, turn);
                 },
                 (failure, turn) -> {
-                    abandon(number, failure, turn);
+                    access.abandon(number, failure, turn);
                     onFailed(pipeline, failure, turn);
                 });
     }
@@ -217,7 +217,7 @@ final class OpenChunkManager {
                     pipeline.chunk = null;
                     chunk.writer.close();
                     if (!chunk.recorded) {
-                        abandon(chunk.number, failure, turn);
+                        access.abandon(chunk.number, failure, turn);
                     }
                     onFailed(pipeline, failure, turn);
                 });
@@ -239,7 +239,7 @@ final class OpenChunkManager {
                     listener.onWritten(pipeline, turn);
                 },
                 (failure, turn) -> {
-                    abandon(number, failure, turn);
+                    access.abandon(number, failure, turn);
                     onFailed(pipeline, failure, turn);
                 });
     }
@@ -273,13 +273,6 @@ final class OpenChunkManager {
      */
     private boolean isUsable(OpenChunk chunk) {
         return !chunk.recorded || state.chunks().growing(chunk.number) != null;
-    }
-
-    /** Marks a chunk for deletion that has not been logged yet. */
-    private void abandon(long number, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
-        if (failure.kind() != StorageException.Kind.BAD_REQUEST) {
-            new TierRecord.ChunkAbandoned(number, access.epoch()).logTo(turn);
-        }
     }
 
     /** Seals the segment's open chunk if it cannot accept more data. */

@@ -56,6 +56,10 @@ final class ReadAhead {
         for (int room = WINDOW_BLOCKS; room > 0 && position < segmentLength && extents.isInChunk(piece); room--) {
             long number = extents.chunk(piece);
             int chunkOffset = extents.chunkOffset(piece) + (int) (position - extents.offset(piece));
+            if (extents.isInline(piece)) {
+                position = extents.end(piece++, segmentLength);
+                continue;
+            }
             if (fetcher.isCachedOrPending(number, chunkOffset / BLOCK_BYTES)) {
                 cache.touch(BlockCache.key(number, chunkOffset / BLOCK_BYTES));
             } else {

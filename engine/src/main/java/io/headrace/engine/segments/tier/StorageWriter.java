@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Flushes committed segment data from the log to chunks, oldest first and several segments at a time. Each flush
  * gathers consecutive extents, reloads evicted frames, and passes the data to {@link OpenChunkManager} as a single write.
+ * Very small flushes go to {@link InlineWriter} instead.
  *
  * <p>If the storage supports reading unsealed chunks, each segment keeps one chunk open. At the open chunk limit, small
  * flushes are written as complete chunks instead. This saves one sync compared to opening a chunk that would soon be
@@ -48,6 +49,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
     private final CopyBufferPool copyPool;
     private final BufferGatherer gatherer;
     private final OpenChunkManager chunks;
+    private final InlineWriter inline;
     private final EarlyFlushPolicy earlyFlush;
     private final Backoff backoff = ChunkStorageAdapter.newBackoff();
 
@@ -81,6 +83,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             ChunkStorageAdapter access,
             ByteBufAllocator allocator,
             RecentExtentCache recent,
+            InlineWriter inline,
             Consumer<Segment> sealListener) {
         this.state = state;
         this.partition = tier.partition();
@@ -90,6 +93,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         this.backlogShare = tier.budgets().backlog().newShare(options.pressureBytes());
         this.pipelines = pipelines;
         this.access = access;
+        this.inline = inline;
         this.allocator = allocator;
         this.copyPool = new CopyBufferPool(allocator, tier.budgets().copies());
         this.gatherer = new BufferGatherer(allocator, copyPool::buffer);
@@ -187,6 +191,16 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         }
     }
 
+    /** Makes the segments due whose data would be stored inline. */
+    void expediteSmallSegments(Turn<SegmentCommand, SegmentReply> turn) {
+        queue.expediteAll(pipeline -> shouldInline(pipeline, 0, turn));
+    }
+
+    /** Returns whether early or inline flushes are unfinished. */
+    boolean isExpediting() {
+        return queue.hasExpedited() || inline.isWriting();
+    }
+
     /** Returns whether the most recent storage calls failed. */
     boolean isFailing() {
         return backoff.isFailing();
@@ -223,6 +237,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             startFlushes(turn);
         }
         copyPool.tick(turn.now());
+        inline.tick(turn);
     }
 
     /**
@@ -260,7 +275,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             if (first.hasNext()) {
                 FlushPipeline pipeline = first.next();
                 first.remove();
-                write(pipeline);
+                write(pipeline, turn);
                 continue;
             }
             FlushPipeline next = started++ < FLUSHES_PER_TURN && hasCapacity()
@@ -335,7 +350,10 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         int newer = pipeline.outOfOrder ? outOfOrderIndex(pipeline, extents) : extents.count();
         int first = newer < extents.count() ? newer : oldest;
         chunks.sealUnusable(pipeline, turn);
-        if (pipeline.chunk == null && pipeline.batch == null && shouldOpenChunk(segment, turn.now())) {
+        if (pipeline.chunk == null
+                && pipeline.batch == null
+                && shouldOpenChunk(segment, turn.now())
+                && !shouldInline(pipeline, 0, turn)) {
             markInFlight(pipeline);
             chunks.open(pipeline);
             return;
@@ -371,6 +389,19 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
                 && !chunks.isLowOnSpace(now)
                 && !chunks.isOverLimit()
                 && !(chunks.isAtLimit() && segment.logBytes() <= MIN_OPEN_CHUNK_BYTES);
+    }
+
+    /**
+     * Returns whether to flush to a row. After a storage failure, only a write to a chunk can show that it has recovered.
+     *
+     * @param batchBytes the size of the gathered data, which may have been truncated since
+     */
+    private boolean shouldInline(FlushPipeline pipeline, long batchBytes, Turn<SegmentCommand, SegmentReply> turn) {
+        Segment segment = pipeline.segment;
+        return pipeline.chunk == null
+                && !backoff.isFailing()
+                && inline.accepts(Math.max(batchBytes, segment.logBytes()), turn.now())
+                && !(inline.prefersOpenChunk(segment, turn) && shouldOpenChunk(segment, turn.now()));
     }
 
     /** Returns the pending batch if its data is still needed, or a new batch otherwise. */
@@ -415,7 +446,7 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
         ready.add(pipeline);
     }
 
-    private void write(FlushPipeline pipeline) {
+    private void write(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         FlushBatch batch = takeBatch(pipeline);
         if (batch == null) {
             throw new IllegalStateException("no batch to write for segment " + pipeline.segment.name());
@@ -428,7 +459,11 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
             pipeline.leadBytes = Math.max(0, pipeline.leadBytes - batch.size());
         }
         markInFlight(pipeline);
-        chunks.write(pipeline, batch);
+        if (shouldInline(pipeline, batch.size(), turn)) {
+            inline.write(pipeline, batch, later -> onFlushed(pipeline, later), turn);
+        } else {
+            chunks.write(pipeline, batch);
+        }
     }
 
     private void markInFlight(FlushPipeline pipeline) {
@@ -455,9 +490,13 @@ final class StorageWriter implements OpenChunkManager.WriteListener {
 
     @Override
     public void onWritten(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
+        backoff.reset();
+        onFlushed(pipeline, turn);
+    }
+
+    private void onFlushed(FlushPipeline pipeline, Turn<SegmentCommand, SegmentReply> turn) {
         flushedBytes += pipeline.bytesInFlight;
         onCallCompleted(pipeline);
-        backoff.reset();
         if (pipeline.segmentRemoved) {
             chunks.seal(pipeline, turn);
         } else if (pipeline.segment.logBytes() == 0) {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param submitter submits a command to this partition, in a separate turn and without a reply
  * @param budgets the budgets shared by all partitions
  * @param mayEnableLabels whether every node that may own the partition later can read labeled and compressed chunks
+ * @param mayInline whether those nodes can read inline data, and the log has space for a second copy of it
  * @param status receives the current status on the event loop several times per second
  */
 public record TierContext(
@@ -28,4 +29,6 @@ public record TierContext(
         TierOptions options,
         TierBudgets budgets,
         BooleanSupplier mayEnableLabels,
+        InlineLimits inlineLimits,
+        BooleanSupplier mayInline,
         Consumer<TierStatus> status) {}

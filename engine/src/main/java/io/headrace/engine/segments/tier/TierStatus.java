@@ -7,10 +7,11 @@ import java.util.List;
 /**
  * The tiering status of a partition.
  *
- * @param logBytes the number of unflushed bytes
+ * @param logBytes the number of unflushed bytes, including inline data that awaits a checkpoint in a cluster
  * @param backlogBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
  * @param waitingMillis the age of the oldest unflushed data tracked by this owner
  * @param chunks the number of chunks, including those pending deletion
+ * @param inlineBytes the size of the data in rows
  * @param isDeleting whether unused chunks may still await deletion
  * @param hits the number of chunk reads that this owner served from the cache
  * @param misses the number of chunk reads that waited for the storage
@@ -24,6 +25,7 @@ public record TierStatus(
         long waitingMillis,
         FlushProgress progress,
         int chunks,
+        long inlineBytes,
         boolean isDeleting,
         long hits,
         long misses,
@@ -47,5 +49,5 @@ public record TierStatus(
     }
 
     public static final TierStatus NEW =
-            new TierStatus(State.STARTING, 0, 0, 0, FlushProgress.NONE, 0, true, 0, 0, "", List.of());
+            new TierStatus(State.STARTING, 0, 0, 0, FlushProgress.NONE, 0, 0, true, 0, 0, "", List.of());
 }

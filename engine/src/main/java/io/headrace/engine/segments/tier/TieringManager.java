@@ -38,6 +38,8 @@ public final class TieringManager {
     private final ChunkStorageAdapter access;
     private final FlushPipelineAllocator pipelines;
     private final RecentExtentCache recent;
+    private final InlineCheckpointScheduler checkpoints;
+    private final InlineSpiller spiller;
     private final StorageWriter writer;
     private final ChunkGarbageCollector garbageCollector;
     private final ChunkJoiner joiner;
@@ -66,10 +68,14 @@ public final class TieringManager {
                 tier.budgets().openChunks().newShare(tier.options().limits().openChunks());
         this.pipelines = new FlushPipelineAllocator(tier.options().limits(), openChunks, state::cacheCapacity);
         this.recent = new RecentExtentCache(pipelines::capacity);
-        this.writer =
-                new StorageWriter(state, tier, openChunks, pipelines, access, allocator, recent, this::onChunkSealed);
+        this.checkpoints =
+                new InlineCheckpointScheduler(state.inline(), tier.options().flushMillis());
+        this.spiller = new InlineSpiller(state, tier, access, checkpoints, this::onChunkSealed);
+        InlineWriter inline = new InlineWriter(state, tier, checkpoints, spiller);
+        this.writer = new StorageWriter(
+                state, tier, openChunks, pipelines, access, allocator, recent, inline, this::onChunkSealed);
         this.joiner = new ChunkJoiner(state, tier.options().limits(), access, writer);
-        this.rewriter = new ChunkRewriter(state, access, writer, joiner);
+        this.rewriter = new ChunkRewriter(state, access, writer, joiner, spiller, checkpoints);
         this.garbageCollector = new ChunkGarbageCollector(state.chunks(), access, writer);
         this.verifier = new ChunkVerifier(state, access, allocator);
         this.fetcher = new ChunkFetcher(
@@ -143,11 +149,17 @@ public final class TieringManager {
         }
     }
 
-    /** Schedules a flush for a merge target that has unflushed data. */
+    /** Schedules a flush or a spill for the data that a merge has added to its target. */
     public void onMerged(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
-        if (access.isConfigured()) {
+        if (access.isConfigured() && target.logBytes() > 0) {
             writer.onMerged(target, turn);
         }
+        spiller.addCandidate(target);
+    }
+
+    /** Returns whether inline data has required a checkpoint since the last call. */
+    public boolean pollCheckpointRequest() {
+        return checkpoints.pollRequest();
     }
 
     /** Cancels tiering work for a deleted or merged segment. */
@@ -171,6 +183,7 @@ public final class TieringManager {
         if (phase == TierStatus.State.STARTING && !identityRequested && !backoff.isBackingOff(turn.now())) {
             requestIdentity();
         }
+        checkpoints.tick(writer, turn);
         if (isOpen()) {
             if (!state.chunks().hasLabels() && tier.mayEnableLabels().getAsBoolean()) {
                 new TierRecord.LabelsEnabled().logTo(turn);
@@ -178,14 +191,16 @@ public final class TieringManager {
             writer.tick(turn);
             garbageCollector.tick(turn);
             joiner.tick(turn);
+            spiller.tick(turn);
             rewriter.tick(turn);
             fetcher.tick(turn);
             recent.tick(turn);
             if (pipelines.tryStartScan()) {
                 startScan(turn);
             }
-            TierStatus.State now =
-                    writer.isFailing() || fetcher.isFailing() ? TierStatus.State.FAILING : TierStatus.State.RUNNING;
+            TierStatus.State now = writer.isFailing() || fetcher.isFailing() || spiller.isFailing()
+                    ? TierStatus.State.FAILING
+                    : TierStatus.State.RUNNING;
             phase = now;
             logStateChange(turn.now());
         }
@@ -251,11 +266,12 @@ public final class TieringManager {
                 };
         return new TierStatus(
                 phase,
-                state.logBytes(),
-                state.backlogBytes(),
-                now - writer.oldestPendingMillis(now),
+                state.logBytes() + checkpoints.unsavedBytes(),
+                state.backlogBytes() + checkpoints.unsavedBytes(),
+                now - Math.min(writer.oldestPendingMillis(now), checkpoints.oldestMillis(now)),
                 writer.progress(),
                 (int) Math.min(state.chunks().count(), Integer.MAX_VALUE),
+                state.inline().bytes(),
                 garbageCollector.isBusy(),
                 fetcher.hits(),
                 fetcher.misses(),

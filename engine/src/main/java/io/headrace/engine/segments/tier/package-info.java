@@ -26,6 +26,10 @@
  *       all those frames. Evicted frames are read back in order, once for all segments with data in them.
  *   <li><b>Labels.</b> Each write and join carries a {@code SegmentLabel}, from which a rebuild recovers the data. A
  *       flush therefore waits until the merge that gave the data its offsets is committed.
+ *   <li><b>Inline data.</b> {@code InlineWriter} logs a very small flush again, as a record that stores it in a row of
+ *       {@code InlineDataStore}. The row store already packs, verifies, compacts and uploads rows, so small segments
+ *       need neither files nor a cleaner. {@code InlineSpiller} replaces rows with chunks to stay within the
+ *       {@code InlineLimits}. In a cluster, {@code InlineCheckpointScheduler} saves the rows within the flush delay.
  *   <li><b>Open chunks.</b> Each segment keeps a chunk open for its next flush, up to a storage-specific limit: 16,384
  *       for files and 256 for HDFS, where each open chunk uses threads. Beyond the limit, and on storage where only
  *       sealed chunks are readable (S3), each flush creates a complete chunk. After a failure, the chunk is left

@@ -145,6 +145,11 @@ final class CheckedMachine<C, R> implements StateMachine<C, R> {
     }
 
     @Override
+    public boolean pollCheckpointRequest() {
+        return machine.pollCheckpointRequest();
+    }
+
+    @Override
     public void discard(R reply) {
         machine.discard(reply);
     }

@@ -87,6 +87,11 @@ public class ForwardingMachine<C, R> implements StateMachine<C, R> {
     }
 
     @Override
+    public boolean pollCheckpointRequest() {
+        return machine.pollCheckpointRequest();
+    }
+
+    @Override
     public void discard(R reply) {
         machine.discard(reply);
     }

@@ -7,6 +7,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierBudgets;
 import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
@@ -14,6 +15,7 @@ import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.tiering.StorageTraits;
 import io.netty.buffer.PooledByteBufAllocator;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -24,6 +26,7 @@ final class SimulatedTier {
 
     final SimulatedChunkStorage storage;
     private final TierOptions options;
+    private final InlineLimits inlineLimits;
     private final TierBudgets blocks = TierBudgets.ofBlockCache(0);
     private SegmentsMachine newest = untiered();
     private TierStatus status = TierStatus.NEW;
@@ -48,11 +51,18 @@ final class SimulatedTier {
                         1 + random.nextInt(3),
                         random.nextInt(1_000),
                         2 + random.nextInt(3)));
+        // A separate generator, for the same reason.
+        RandomGenerator sizes = new SplittableRandom(options.pressureBytes());
+        this.inlineLimits = new InlineLimits(
+                1 + sizes.nextInt(16_000),
+                1 + sizes.nextInt(30_000),
+                sizes.nextInt(3) == 0 ? 0 : sizes.nextInt(60_000));
     }
 
     SimulatedTier(Simulation simulation, TierOptions options, StorageTraits traits) {
         this.storage = new SimulatedChunkStorage(simulation, traits);
         this.options = options;
+        this.inlineLimits = InlineLimits.of(0);
     }
 
     /** Returns the last status reported by an owner. */
@@ -72,7 +82,16 @@ final class SimulatedTier {
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
                 new TierContext(
-                        "p0", storage, loop::execute, self, options, blocks, () -> true, latest -> status = latest),
+                        "p0",
+                        storage,
+                        loop::execute,
+                        self,
+                        options,
+                        blocks,
+                        () -> true,
+                        inlineLimits,
+                        () -> true,
+                        latest -> status = latest),
                 MEMORY);
         return newest;
     }
@@ -82,7 +101,7 @@ final class SimulatedTier {
         return newest.cachedSegmentCount();
     }
 
-    /** Returns whether all data is in chunks and the storage contains no orphaned chunks. */
+    /** Returns whether all data is in chunks or saved rows, and the storage contains no orphaned chunks. */
     boolean hasSettled() {
         return status.state() == TierStatus.State.RUNNING
                 && status.logBytes() == 0

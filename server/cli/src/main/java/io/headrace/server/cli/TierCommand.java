@@ -62,6 +62,7 @@ final class TierCommand implements Callable<Integer> {
                 .with("waitingSeconds", tier.getLong("waitingSeconds"))
                 .with("writersWait", tier.getBoolean("writersWait"), yesNo(tier.getBoolean("writersWait", false)))
                 .with("chunks", tier.getInteger("chunks"))
+                .withBytes("inlineBytes", tier.getLong("inlineBytes"))
                 .withBytes("retainedBytes", tier.getLong("retainedBytes"))
                 .withBytes("obsoleteBytes", tier.getLong("obsoleteBytes"))
                 .with("compressionRatio", ratio, ratio == null ? "-" : String.format(Locale.ROOT, "%.1f:1", ratio))

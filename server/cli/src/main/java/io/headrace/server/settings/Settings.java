@@ -302,6 +302,16 @@ public final class Settings {
             "Time after which data moves from the log to long-term storage regardless of its size. The"
                     + " delay is multiplied by 6 for s3 and by 12 for open transactions.");
 
+    public static final Setting<Integer> TIER2_INLINE_MIB = Setting.number(
+            "tier2-inline-mib",
+            "N",
+            0,
+            1 << 16,
+            512,
+            "Maximum size of the small writes that are stored in checkpoints instead of separate files, in MiB, divided"
+                    + " among all segments partitions. Larger values save files and requests, but slow down restarts and"
+                    + " failovers. 0 gives every segment its own files.");
+
     public static final Setting<CompressionType> COMPRESSION = Setting.choice(
             "compression",
             EnumSet.allOf(CompressionType.class),
@@ -559,6 +569,7 @@ public final class Settings {
             TIER2,
             TIER2_LAG_MIB,
             TIER2_DELAY,
+            TIER2_INLINE_MIB,
             COMPRESSION,
             SCRUB_RATE_MIB,
             SCRUB_PERIOD,

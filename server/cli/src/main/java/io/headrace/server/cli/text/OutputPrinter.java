@@ -27,6 +27,7 @@ public final class OutputPrinter {
             Map.entry("mostWaitingBytes", "backlog limit"),
             Map.entry("scalingNow", "in progress"),
             Map.entry("secondsBehind", "lag"),
+            Map.entry("inlineBytes", "inline data"),
             Map.entry("retainedBytes", "retained files"),
             Map.entry("unreadBytesThen", "unread after reset"),
             Map.entry("waitingBytes", "backlog"),
