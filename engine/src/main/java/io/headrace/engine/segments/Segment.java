@@ -174,6 +174,14 @@ public final class Segment {
         return extents;
     }
 
+    /**
+     * Returns a unique key for a segment ID in Netty's primitive maps. They probe linearly and do not mix keys, so
+     * consecutive IDs would form one run, which each removal scans.
+     */
+    static long hashKey(long id) {
+        return id * 0x9E3779B97F4A7C15L;
+    }
+
     /** Returns the segment ID, which is unique within the partition. */
     public long id() {
         return id;

@@ -68,7 +68,7 @@ final class SegmentCache {
 
     @Nullable
     Segment find(long id) {
-        return touch(byId.get(id));
+        return touch(byId.get(Segment.hashKey(id)));
     }
 
     private static @Nullable Segment touch(@Nullable Segment segment) {
@@ -80,7 +80,7 @@ final class SegmentCache {
 
     void add(Segment segment) {
         byName.put(segment.name, segment);
-        byId.put(segment.id, segment);
+        byId.put(Segment.hashKey(segment.id), segment);
         peakCount = Math.max(peakCount, byId.size());
         link(segment);
         updateWeight(segment);
@@ -108,7 +108,7 @@ final class SegmentCache {
     void remove(Segment segment) {
         dirty.remove(segment);
         byName.remove(segment.name);
-        byId.remove(segment.id);
+        byId.remove(Segment.hashKey(segment.id));
         unlink(segment);
         bytes -= segment.weight;
         segment.weight = 0;
@@ -130,7 +130,7 @@ final class SegmentCache {
             peakCount = byId.size();
             byName = new HashMap<>(byName);
             byId = new LongObjectHashMap<>();
-            byName.values().forEach(segment -> byId.put(segment.id, segment));
+            byName.values().forEach(segment -> byId.put(Segment.hashKey(segment.id), segment));
         }
     }
 

@@ -76,7 +76,7 @@ final class SegmentLoadTracker {
      * Starts measuring after segment creation or a policy change, so that a segment without writes is reported as idle.
      */
     void onPolicyChanged(Segment segment, long nowMillis) {
-        LoadMeter meter = bySegment.get(segment.id);
+        LoadMeter meter = bySegment.get(Segment.hashKey(segment.id));
         if (meter != null && !meter.matchesPolicy(segment)) {
             removeMeter(segment);
             meter = null;
@@ -92,7 +92,7 @@ final class SegmentLoadTracker {
     }
 
     private void removeMeter(long segment) {
-        LoadMeter meter = bySegment.remove(segment);
+        LoadMeter meter = bySegment.remove(Segment.hashKey(segment));
         if (meter != null) {
             LoadMeter last = meters.remove(meters.size() - 1);
             if (last != meter) {
@@ -126,7 +126,7 @@ final class SegmentLoadTracker {
             return;
         }
         long now = turn.now();
-        LoadMeter meter = bySegment.get(segment.id);
+        LoadMeter meter = bySegment.get(Segment.hashKey(segment.id));
         if (meter == null) {
             meter = add(segment, now, now);
         }
@@ -148,7 +148,7 @@ final class SegmentLoadTracker {
             return;
         }
         long now = turn.now();
-        LoadMeter meter = bySegment.get(target.id);
+        LoadMeter meter = bySegment.get(Segment.hashKey(target.id));
         if (meter == null) {
             // The target has had no recent writes under this owner; otherwise it would have a meter.
             long known = Math.max(ownedSinceMillis, target.createdMillis);
@@ -160,7 +160,7 @@ final class SegmentLoadTracker {
 
     /** Reports the load of a merge target if a report is due. Called after all merges have been recorded. */
     void onMergesComplete(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
-        LoadMeter meter = bySegment.get(target.id);
+        LoadMeter meter = bySegment.get(Segment.hashKey(target.id));
         if (meter != null) {
             report(meter, turn);
         }
@@ -173,7 +173,7 @@ final class SegmentLoadTracker {
         LoadMeter meter = new LoadMeter(segment, options, startMillis, nowMillis);
         meter.index = meters.size();
         meters.add(meter);
-        bySegment.put(segment.id, meter);
+        bySegment.put(Segment.hashKey(segment.id), meter);
         return meter;
     }
 
@@ -215,7 +215,7 @@ final class SegmentLoadTracker {
     }
 
     private void reportIfIdle(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
-        if (!isMeasured(segment) || segment.sealed || bySegment.containsKey(segment.id)) {
+        if (!isMeasured(segment) || segment.sealed || bySegment.containsKey(Segment.hashKey(segment.id))) {
             return;
         }
         if (hasEvictedMeters && turn.now() - segment.lastModifiedMillis < options.idleMillis()) {
