@@ -204,6 +204,7 @@ final class OfflinePartition implements AutoCloseable {
 
     @Override
     public void close() {
+        machine.lost(name + " is closed");
         store.close();
         if (log != null) {
             log.close();

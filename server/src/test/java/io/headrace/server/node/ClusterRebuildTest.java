@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.NumberedWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriterOptions;
 import io.headrace.persistence.ensemble.TestEnsemble;
@@ -24,6 +26,7 @@ import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -271,6 +274,84 @@ final class ClusterRebuildTest {
                 .contains(id.toString()));
         assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 100));
         cluster.expect(0, "verify");
+    }
+
+    /** Writes a batch as the producer, and returns the number of events that were not duplicates. */
+    private long produce(String stream, long first, int count, String value) {
+        try (HeadraceClient client = connect()) {
+            NumberedWriter<String> writer = producer(client, stream);
+            List<StreamRecord<String>> batch = LongStream.range(first, first + count)
+                    .mapToObj(number -> StreamRecord.of(value).withKey("key-" + number))
+                    .toList();
+            long stored = writer.writeBatch(first, batch).blockingGet().stream()
+                    .filter(result -> !result.isDuplicate())
+                    .count();
+            writer.close().blockingAwait();
+            return stored;
+        }
+    }
+
+    private static NumberedWriter<String> producer(HeadraceClient client, String stream) {
+        return client.numberedWriter(
+                new StreamName("shop", stream), "till", Serializers.utf8(), WriterOptions.defaults());
+    }
+
+    private long lastSequence(String stream) {
+        try (HeadraceClient client = connect()) {
+            return producer(client, stream).last().blockingGet();
+        }
+    }
+
+    private long countEvents(String stream) {
+        return cluster.expect(0, "read shop/" + stream).lines().count();
+    }
+
+    @Test
+    void storesNewEventsOfProducersWhoseEntriesAreOutdatedOrLost() throws Exception {
+        cluster.createStream("shop/outdated");
+        cluster.createStream("shop/lost");
+        cluster.expect(0, "stream create shop/wide --segments 2");
+        produce("outdated", 1, 2, "old");
+        Path earlier = restartAndCopyCheckpoints();
+
+        produce("outdated", 3, 2, "flushed");
+        produce("lost", 1, 2, "flushed");
+        produce("wide", 1, 4, "flushed");
+        cluster.writeAndFlush("shop/orders", 100, 101);
+        loseLogs(SEGMENTS + ",streams-0", earlier);
+
+        cluster.expect(0, rebuild + " --apply --partition streams-0," + SEGMENTS);
+        cluster.startNode();
+
+        for (String stream : List.of("outdated", "lost")) {
+            long recovered = countEvents(stream);
+            produce(stream, lastSequence(stream) + 1, 2, "new");
+            assertThat(countEvents(stream)).as(stream).isGreaterThan(2).isEqualTo(recovered + 2);
+        }
+        assertThatThrownBy(() -> lastSequence("wide")).hasMessageContaining("events 1 to 4 of producer till");
+        assertThat(produce("wide", 1, 5, "flushed")).isOne();
+        assertThat(lastSequence("wide")).isEqualTo(countEvents("wide")).isEqualTo(5);
+    }
+
+    @Test
+    void rewindsProducersWhoseEventsAreLost() throws Exception {
+        // Some of these have their entry and their events in different partitions.
+        List<String> streams = List.of("a", "b", "c", "d", "e", "f");
+        streams.forEach(stream -> cluster.createStream("shop/" + stream));
+        cluster.checkpointAndStopNodes();
+        Path earlier = DirectoryTrees.copy(checkpoints(), directory.resolve("earlier"));
+        cluster.startNode("tier2-delay", "1h");
+        streams.forEach(stream -> produce(stream, 1, 3, "event"));
+        loseLogs("segments-0", earlier);
+
+        cluster.expect(0, rebuild + " --apply --partition segments-0");
+        cluster.startNode();
+
+        assertThat(streams).allSatisfy(stream -> {
+            assertThat(lastSequence(stream)).isEqualTo(countEvents(stream));
+            produce(stream, 1, 3, "event");
+            assertThat(countEvents(stream)).isEqualTo(3);
+        });
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
+import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
@@ -236,7 +237,8 @@ public final class IdempotentProducer {
                     () -> fail(new UnavailableException("timed out after " + options.deadline()
                             + " while claiming producer " + producer + " on stream " + stream)));
             result = sender.withRetries(entry::claim)
-                    .compose(claimed -> streams.format(stream))
+                    .compose(claimed -> repairEntry())
+                    .compose(repaired -> streams.format(stream))
                     .compose(found -> {
                         format = found;
                         return fencer.recover();
@@ -251,6 +253,13 @@ public final class IdempotentProducer {
             openFuture = result;
         }
         return result;
+    }
+
+    /** An ephemeral producer counts in its own memory, so it never gives a used number to a new event. */
+    private Future<Void> repairEntry() {
+        return Names.isEphemeralProducer(producer)
+                ? Future.succeededFuture()
+                : sender.withRetries(new ProducerEntryRepair(streams, stream, entry, fencer)::run);
     }
 
     /** Fails all pending and future events. */

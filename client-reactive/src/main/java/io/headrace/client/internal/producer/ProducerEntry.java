@@ -22,7 +22,7 @@ import java.util.UUID;
  * stream and survives scaling and truncation:
  *
  * <ul>
- *   <li>A sequence number up to which all events are stored. It may lag, and never decreases.
+ *   <li>A sequence number up to which all events are stored. It may lag, and decreases only after data loss.
  *   <li>The {@link Session}, which identifies the active writer and the segments that may hold later events.
  * </ul>
  *
@@ -78,6 +78,10 @@ final class ProducerEntry {
 
         Session opened(int newEpoch, boolean parallel) {
             return new Session(generation, true, newEpoch, parallel);
+        }
+
+        Session inEpoch(int newEpoch) {
+            return new Session(generation, isOpen, newEpoch, isParallel);
         }
 
         Session closed() {
@@ -247,6 +251,13 @@ final class ProducerEntry {
             // A previous writer may have recorded a lower, equally valid number.
             return readNumber().compose(read -> recordSequence(stored));
         });
+    }
+
+    /** Records that the events after the given sequence number were lost, so that they can be stored again. */
+    Future<Void> rewind(long stored) {
+        return checkNotFenced()
+                .compose(checked -> update(numberId, stored == 0 ? ABSENT : stored, number))
+                .compose(done -> readNumber());
     }
 
     /** Stores a new session with the same generation. */

@@ -103,12 +103,22 @@ final class ProducerFencer {
                 .orElse(reported);
     }
 
+    /** Returns the producer's highest sequence number in the segments, or 0. Unlike a read, the result is never stale. */
+    Future<Long> confirmHighest(List<Long> segments) {
+        return bind(segments).map(numbers -> numbers.stream().reduce(0L, Math::max));
+    }
+
+    private Future<List<Long>> bind(List<Long> segments) {
+        List<Binding> added = segments.stream().map(Binding::new).toList();
+        bindings.addAll(added);
+        return Future.all(added.stream().map(Binding::bind).toList()).map(all -> all.<Long>list());
+    }
+
     private Future<RecoveredSequence> bindAll(List<StreamSegment> segments) {
-        segments.forEach(segment -> bindings.add(new Binding(segment.id())));
-        return Future.all(bindings.stream().map(Binding::bind).toList()).map(all -> {
+        return bind(segments.stream().map(StreamSegment::id).toList()).map(numbers -> {
             Map<StreamSegment, Long> lastBySegment = new HashMap<>();
             for (int i = 0; i < segments.size(); i++) {
-                lastBySegment.put(segments.get(i), all.resultAt(i));
+                lastBySegment.put(segments.get(i), numbers.get(i));
             }
             return new RecoveredSequence(entry.number(), lastBySegment);
         });

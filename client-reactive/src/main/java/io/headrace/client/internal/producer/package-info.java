@@ -26,6 +26,9 @@
  *   <li>While there may be gaps, the session stays open and keeps its epoch. Recovery consults that epoch and all later
  *       ones.
  * </ol>
+ *
+ * <p>After a rebuild from long-term storage, the entry and the segments can disagree. Each new writer therefore compares
+ * them first ({@code ProducerEntryRepair}).
  */
 @NullMarked
 package io.headrace.client.internal.producer;
