@@ -126,7 +126,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Both copies of a checkpoint file are corrupt or missing: keep the node running until it has stored new checkpoints, and check the storage'
+          summary: 'A checkpoint file has no intact copy: keep the node running until it has stored new checkpoints, and check the storage'
       - alert: HeadraceDiskFailing
         expr: 'headrace_problems{kind="disk_failing"} > 0'
         for: 1m

@@ -163,11 +163,11 @@ final class RoutineOperationsTest {
         assertDamageIsReported(chunk, tiered.positionIn(chunk), tiered.stream(), verify);
         Path journal = recent.filesIn(data.resolve("journal")).get(0);
         assertDamageIsReported(journal, recent.positionIn(journal), "journal", verify);
-        Path table = DirectoryTrees.files(data.resolve("chunks")).stream()
-                .filter(file -> file.toString().endsWith(".sst"))
+        Path manifest = DirectoryTrees.files(data.resolve("chunks")).stream()
+                .filter(file -> file.toString().endsWith(".manifest"))
                 .findFirst()
                 .orElseThrow();
-        assertDamageIsReported(table, 0, table.getFileName().toString(), verify);
+        assertDamageIsReported(manifest, 0, manifest.getFileName().toString(), verify);
 
         // The original moves on, so its storage no longer matches the copy.
         DirectoryTrees.copy(data, backup);

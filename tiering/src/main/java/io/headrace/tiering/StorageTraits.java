@@ -10,12 +10,18 @@ package io.headrace.tiering;
  * @param minimumWriteBytes the minimum size of each {@link ChunkWriter} write except the last
  * @param merges whether {@link ChunkStorage#merge} is supported
  * @param referencesLog whether large writes can refer to their {@link LogRanges} instead of being copied
+ * @param replicated whether the storage itself keeps redundant copies
  */
 public record StorageTraits(
-        boolean readableBeforeSeal, int openChunks, int minimumWriteBytes, boolean merges, boolean referencesLog) {
+        boolean readableBeforeSeal,
+        int openChunks,
+        int minimumWriteBytes,
+        boolean merges,
+        boolean referencesLog,
+        boolean replicated) {
 
-    /** Describes a storage that copies all data. */
+    /** Describes an unreplicated storage that copies all data. */
     public StorageTraits(boolean readableBeforeSeal, int openChunks, int minimumWriteBytes, boolean merges) {
-        this(readableBeforeSeal, openChunks, minimumWriteBytes, merges, false);
+        this(readableBeforeSeal, openChunks, minimumWriteBytes, merges, false, false);
     }
 }

@@ -10,8 +10,7 @@ public interface CheckpointStore {
      * Opens a partition's checkpoints for one owner, without reading data or modifying that of previous owners.
      *
      * @param epoch the owner's log epoch, which separates the data of different owners
-     * @param withRows whether the state has rows; if false, {@link PartitionCheckpoints#base} is always empty
      * @param loop the event loop on which callbacks run
      */
-    PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop);
+    PartitionCheckpoints open(String partition, long epoch, Loop loop);
 }

@@ -26,6 +26,9 @@ public interface PartitionCheckpoints {
      */
     void restore(@Nullable Checkpoint checkpoint, Callback<ByteBuf> restored);
 
+    /** Names the published checkpoint that precedes the restored one, so that it is verified until it is replaced. */
+    default void setFallback(Checkpoint fallback) {}
+
     /** Returns the rows beneath all layers. Valid only after {@link #restore} has completed. */
     StateBase base();
 

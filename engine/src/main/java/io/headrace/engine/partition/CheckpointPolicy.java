@@ -3,7 +3,10 @@ package io.headrace.engine.partition;
 
 import io.headrace.engine.log.PartitionLog;
 
-/** Decides when to take a checkpoint, based on how much of the log recovery would have to replay. */
+/**
+ * Decides when to take a checkpoint, based on how much of the log recovery would have to replay. A partition that logs only
+ * epoch markers, which confirm its ownership, takes none until they are numerous enough to slow down a recovery.
+ */
 final class CheckpointPolicy {
     /** On drain or close, a checkpoint is taken only if the replay backlog exceeds 1/100 of the normal threshold. */
     private static final int HANDOVER_THRESHOLD_DIVISOR = 100;
@@ -40,6 +43,12 @@ final class CheckpointPolicy {
     private long frames;
     private int idleTicks;
 
+    /** Whether the last checkpoint lacks changes, or must be replaced for another reason. */
+    private boolean isOutdated;
+
+    /** No later frame has changes. */
+    private long lastChangeFrame;
+
     /** The first frame included in {@code countedBytes}; used to compute the average frame size. */
     private final long countedFrom;
 
@@ -48,7 +57,7 @@ final class CheckpointPolicy {
     /** Size of the last snapshot, or 0 if this owner has not taken one yet. */
     private long snapshotBytes;
 
-    /** Deadline for the next checkpoint, regardless of the amount logged. */
+    /** Deadline for the next checkpoint, regardless of the amount logged. It counts from the first change. */
     private long deadlineMillis;
 
     /**
@@ -65,11 +74,14 @@ final class CheckpointPolicy {
         Checkpointer.RecoveryPoint from = recovered.from();
         this.countedFrom = from == null ? log.firstFrame() : from.checkpoint().frame() + 1;
         this.countedBytes = recovered.replayedBytes();
+        this.isOutdated = !recovered.isCurrent();
+        this.lastChangeFrame = (isOutdated ? log.nextFrame() : countedFrom) - 1;
         // Stagger the checkpoints of partitions that start at the same time.
         double jitter = jitter(name);
         this.bytes = recovered.replayedBytes() + (long) (options.checkpointBytes() * jitter / 2);
-        this.deadlineMillis =
-                clock.millis() + options.checkpointMillis() - (long) (options.checkpointMillis() * jitter / 2);
+        this.deadlineMillis = isOutdated
+                ? clock.millis() + options.checkpointMillis() - (long) (options.checkpointMillis() * jitter / 2)
+                : Long.MAX_VALUE;
     }
 
     /** Hashes a name to a value between 0 and 1, spreading similar names apart. */
@@ -78,12 +90,20 @@ final class CheckpointPolicy {
     }
 
     /** Records that a frame of {@code length} bytes was sent to the log. */
-    void onFrameLogged(int length) {
+    void onFrameLogged(int length, boolean hasChanges) {
+
         bytes += length;
         countedBytes += length;
         replayBytes += Math.max(length, MIN_REPLAY_BYTES_PER_FRAME);
         frames++;
         idleTicks = 0;
+        if (!isOutdated && (hasChanges || hasManyFrames())) {
+            isOutdated = true;
+            deadlineMillis = Math.min(deadlineMillis, clock.millis() + options.checkpointMillis());
+        }
+        if (hasChanges) {
+            lastChangeFrame = log.nextFrame();
+        }
     }
 
     void tick() {
@@ -98,11 +118,12 @@ final class CheckpointPolicy {
     /** Resets the counters after a snapshot, since earlier frames no longer need to be replayed. */
     void onSnapshotTaken(int snapshotSize) {
         snapshotBytes = snapshotSize;
+        isOutdated = false;
         bytes = 0;
         frames = 0;
         replayBytes = 0;
         replayShare.setUsed(0);
-        deadlineMillis = clock.millis() + options.checkpointMillis();
+        deadlineMillis = Long.MAX_VALUE;
     }
 
     /** See {@link StateMachine#pollLayoutChange}. A standalone server is never rebuilt from long-term storage. */
@@ -115,6 +136,7 @@ final class CheckpointPolicy {
 
     /** Makes the next checkpoint due immediately. */
     void requestCheckpoint() {
+        isOutdated = true;
         bytes = Math.max(bytes, options.checkpointBytes());
     }
 
@@ -123,12 +145,16 @@ final class CheckpointPolicy {
         return bytes >= options.checkpointBytes()
                 || replayBytes >= replayShare.limit()
                 || frames >= options.checkpointFrames()
-                || (frames > 0 && clock.millis() >= deadlineMillis);
+                || (isOutdated && clock.millis() >= deadlineMillis);
     }
 
-    /** Returns whether any frames were logged since the last checkpoint. */
+    /** Returns whether the last checkpoint is outdated. */
     boolean hasChanges() {
-        return frames > 0;
+        return isOutdated;
+    }
+
+    private boolean hasManyFrames() {
+        return frames > options.checkpointFrames() / HANDOVER_THRESHOLD_DIVISOR;
     }
 
     boolean isIdle() {
@@ -141,7 +167,7 @@ final class CheckpointPolicy {
      * @param oldestFrame the oldest frame needed to recover from a new checkpoint
      */
     boolean shouldCheckpointForTruncation(long oldestFrame) {
-        long unneeded = oldestFrame - log.firstFrame();
+        long unneeded = Math.min(oldestFrame, lastChangeFrame + 1) - log.firstFrame();
         long frameBytes = countedBytes / Math.max(1, log.nextFrame() - countedFrom);
         return unneeded >= MIN_RECLAIMABLE_FRAMES && unneeded * frameBytes >= snapshotBytes;
     }
@@ -158,7 +184,6 @@ final class CheckpointPolicy {
 
     /** Returns whether the replay backlog justifies a checkpoint before a handover. */
     boolean shouldCheckpointForHandover() {
-        return bytes > options.checkpointBytes() / HANDOVER_THRESHOLD_DIVISOR
-                || frames > options.checkpointFrames() / HANDOVER_THRESHOLD_DIVISOR;
+        return (isOutdated && bytes > options.checkpointBytes() / HANDOVER_THRESHOLD_DIVISOR) || hasManyFrames();
     }
 }

@@ -104,11 +104,18 @@ final class Checkpointer {
         this.policy = new CheckpointPolicy(name, log, clock, options, recovered);
         this.newest = recovered.from();
         this.committed = log.nextFrame() - 1;
+        List<Checkpoint> published = log.checkpoints();
+        if (!published.isEmpty() && (newest == null || !published.get(0).equals(newest.checkpoint()))) {
+            // Recovery has used up the fallback.
+            policy.requestCheckpoint();
+        } else if (published.size() > 1) {
+            store.setFallback(published.get(1));
+        }
     }
 
     /** Records that a frame of {@code length} bytes was sent to the log. */
-    void onFrameLogged(int length) {
-        policy.onFrameLogged(length);
+    void onFrameLogged(int length, boolean hasChanges) {
+        policy.onFrameLogged(length, hasChanges);
     }
 
     void onCommitted(long frame) {

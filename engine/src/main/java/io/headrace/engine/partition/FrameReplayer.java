@@ -23,6 +23,8 @@ final class FrameReplayer {
     private final List<Part> openBatch = new ArrayList<>();
     private long next;
     private long epoch;
+    private int epochs;
+    private boolean hasChanges;
 
     /** The current frame. Its next record starts at {@link #position}, and {@link #left} records remain. */
     private ByteBuf frame = Unpooled.EMPTY_BUFFER;
@@ -44,6 +46,16 @@ final class FrameReplayer {
         return next;
     }
 
+    /** Returns the number of owners whose frames were replayed. */
+    int epochs() {
+        return epochs;
+    }
+
+    /** Returns whether any record was applied. */
+    boolean hasChanges() {
+        return hasChanges;
+    }
+
     /** Sets the frame to be applied by {@link #proceed}. The caller retains ownership of the buffer. */
     void begin(ByteBuf bytes) {
         Frame.verify(bytes, next);
@@ -51,6 +63,7 @@ final class FrameReplayer {
         if (frameEpoch < epoch) {
             throw Frame.corrupt(next, "epoch " + frameEpoch + " is lower than the previous frame's epoch " + epoch);
         }
+        epochs += frameEpoch > epoch ? 1 : 0;
         epoch = frameEpoch;
         frame = bytes;
         position = bytes.readerIndex() + Frame.HEADER_BYTES;
@@ -139,6 +152,7 @@ final class FrameReplayer {
                 machine.apply(part.type, part.body.slice(), part.frame, part.offset);
             }
             machine.apply(type, frame.slice(body, length), next, offset);
+            hasChanges = true;
             dropOpenBatch();
         }
     }

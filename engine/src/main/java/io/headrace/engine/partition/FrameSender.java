@@ -20,8 +20,8 @@ final class FrameSender {
 
     /** Receives frame lifecycle events. */
     interface Listener {
-        /** Called when a frame of {@code bytes} bytes is sent to the log. */
-        void sent(int bytes);
+        /** Called when a frame of {@code bytes} bytes is sent to the log. It has no changes if it contains only an epoch marker. */
+        void sent(int bytes, boolean hasChanges);
 
         /** Called when a frame becomes durable. {@code outputs} lists the outputs that can now be released, in order. */
         void committed(List<Output> outputs);
@@ -29,7 +29,7 @@ final class FrameSender {
         void onFailure(Throwable cause);
     }
 
-    private record SealedFrame(long number, ByteBuf bytes) {}
+    private record SealedFrame(long number, ByteBuf bytes, boolean hasChanges) {}
 
     private final PartitionLog log;
     private final Loop loop;
@@ -39,6 +39,7 @@ final class FrameSender {
     private final PendingFrames pending;
     private final Deque<SealedFrame> unsent = new ArrayDeque<>();
     private int inFlight;
+    private boolean hasOpenChanges;
     private boolean flushScheduled;
     private boolean closed;
 
@@ -65,6 +66,7 @@ final class FrameSender {
             seal();
             send();
         }
+        hasOpenChanges = true;
         return open.append(record, pending.committed());
     }
 
@@ -166,14 +168,15 @@ final class FrameSender {
 
     private void seal() {
         long number = open.number();
-        unsent.addLast(new SealedFrame(number, open.seal()));
+        unsent.addLast(new SealedFrame(number, open.seal(), hasOpenChanges));
+        hasOpenChanges = false;
     }
 
     private void send() {
         while (!unsent.isEmpty() && inFlight < maxInFlight) {
             SealedFrame frame = unsent.removeFirst();
             inFlight++;
-            listener.sent(frame.bytes.readableBytes());
+            listener.sent(frame.bytes.readableBytes(), frame.hasChanges);
             log.append(
                     frame.number,
                     frame.bytes.retainedDuplicate(),

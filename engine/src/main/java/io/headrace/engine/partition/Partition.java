@@ -240,7 +240,7 @@ public final class Partition<C, R> {
             log.close();
             return;
         }
-        PartitionCheckpoints store = checkpoints.open(name, log.epoch(), machine.rows() != null, loop);
+        PartitionCheckpoints store = checkpoints.open(name, log.epoch(), loop);
         PartitionRecovery recovery = new PartitionRecovery(name, machine, log, store, options, RECOVERY_READ_BYTES);
         stopRecovery = () -> {
             log.close();

@@ -38,13 +38,17 @@ public final class PartitionRecovery {
      */
     private static final int MAX_RETAINED_ROWS = 2 * MAX_ROWS_PER_LOAD;
 
+    /** In a cluster, each owner leaves a ledger, which recovery must open even if it has no changes. */
+    private static final int MAX_UNCHANGED_EPOCHS = 2;
+
     /**
      * The result of a recovery.
      *
      * @param from the restored checkpoint, or null if the log was replayed from its first frame
      * @param replayedBytes the number of log bytes replayed
+     * @param isCurrent whether a new checkpoint would gain nothing over the restored one
      */
-    record Result(@Nullable RecoveryPoint from, long replayedBytes) {}
+    record Result(@Nullable RecoveryPoint from, long replayedBytes, boolean isCurrent) {}
 
     private final String name;
     private final StateMachine<?, ?> machine;
@@ -177,7 +181,7 @@ public final class PartitionRecovery {
                         replayedBytes,
                         loads);
             }
-            recovered.done(new Result(from, replayedBytes));
+            recovered.done(new Result(from, replayedBytes, isCheckpointCurrent()));
         } else if (replay.next() < log.firstFrame() || replay.next() > log.nextFrame()) {
             // A log that ends before the checkpoint has lost frames and would reuse their numbers.
             recovered.failed(new LogException(
@@ -187,6 +191,10 @@ public final class PartitionRecovery {
         } else {
             prefetcher.take(replay.next(), Callback.of(frames -> apply(frames, recovered), recovered::failed));
         }
+    }
+
+    private boolean isCheckpointCurrent() {
+        return from != null && !replay.hasChanges() && replay.epochs() <= MAX_UNCHANGED_EPOCHS;
     }
 
     private void write(LayeredState changed, Callback<Result> recovered) {

@@ -49,8 +49,8 @@ final class ServingContext implements FrameSender.Listener {
     }
 
     @Override
-    public void sent(int bytes) {
-        checkpointer.onFrameLogged(bytes);
+    public void sent(int bytes, boolean hasChanges) {
+        checkpointer.onFrameLogged(bytes, hasChanges);
     }
 
     @Override

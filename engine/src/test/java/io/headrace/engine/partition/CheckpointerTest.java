@@ -36,7 +36,7 @@ class CheckpointerTest {
             storage,
             () -> millis,
             PartitionOptions.DEFAULT,
-            new PartitionRecovery.Result(null, 0),
+            new PartitionRecovery.Result(null, 0, false),
             new Loop() {
                 @Override
                 public void execute(Runnable task) {
@@ -144,6 +144,20 @@ class CheckpointerTest {
     }
 
     @Test
+    void checkpointsEpochMarkersOnlyToBoundTheLog() {
+        checkpointer.drain(true, drained::add);
+        for (int round = 1; round <= 30; round++) {
+            write(100, 50, false);
+            millis += PartitionOptions.DEFAULT.checkpointMillis();
+            writeAndPause(0, 0);
+            checkpointer.drain(false, drained::add);
+
+            assertThat(storage.saves).isEqualTo(1 + round / 6);
+            assertThat(storage.nextFrame - storage.firstFrame).isLessThanOrEqualTo(1_200);
+        }
+    }
+
+    @Test
     void checkpointsSingleFrameOnShutdown() {
         write(1, 10);
         checkpointer.drain(false, drained::add);
@@ -159,9 +173,13 @@ class CheckpointerTest {
     }
 
     private void write(int frames, int frameBytes) {
+        write(frames, frameBytes, true);
+    }
+
+    private void write(int frames, int frameBytes, boolean hasChanges) {
         for (int i = 0; i < frames; i++) {
+            checkpointer.onFrameLogged(frameBytes, hasChanges);
             storage.nextFrame++;
-            checkpointer.onFrameLogged(frameBytes);
             checkpointer.onCommitted(storage.nextFrame - 1);
         }
     }

@@ -91,7 +91,7 @@ class FrameSenderTest {
         }
 
         @Override
-        public void sent(int bytes) {}
+        public void sent(int bytes, boolean hasChanges) {}
 
         @Override
         public void committed(List<Output> outputs) {}

@@ -109,7 +109,7 @@ final class MemoryLog implements LogStore, CheckpointStore {
     }
 
     @Override
-    public PartitionCheckpoints open(String partition, long owner, boolean withRows, Loop unused) {
+    public PartitionCheckpoints open(String partition, long owner, Loop unused) {
         return new Checkpoints();
     }
 

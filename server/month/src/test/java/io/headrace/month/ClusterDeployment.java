@@ -10,6 +10,7 @@ import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,6 +89,11 @@ final class ClusterDeployment implements Deployment {
             sizes.put(file.getPath().toString(), file.getLen());
         }
         return sizes;
+    }
+
+    @Override
+    public InputStream open(String file) throws IOException {
+        return storage.open(new org.apache.hadoop.fs.Path(file));
     }
 
     @Override

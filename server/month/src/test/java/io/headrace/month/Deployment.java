@@ -2,6 +2,7 @@
 package io.headrace.month;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,9 @@ interface Deployment extends AutoCloseable {
 
     /** Returns the size of each durable file by its path. */
     Map<String, Long> files() throws IOException;
+
+    /** Opens one of the {@link #files}. */
+    InputStream open(String file) throws IOException;
 
     @Override
     void close() throws IOException;

@@ -4,6 +4,7 @@ package io.headrace.month;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.server.DirectoryTrees;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -27,6 +28,8 @@ import org.rocksdb.RocksIterator;
 final class FootprintHistory {
     /** Compactions and checkpoints make the values oscillate, so the lowest of this many days counts. */
     private static final int WINDOW_DAYS = 3;
+
+    private static final int MANIFEST_HEADER_BYTES = 13;
 
     /** The number of final days that are compared. A restart during them would hide growth of the heap. */
     static final int COMPARED_DAYS = 7 + WINDOW_DAYS;
@@ -60,9 +63,7 @@ final class FootprintHistory {
             try {
                 Map<String, Long> files = deployment.files();
                 values.put(Measure.FILES, (long) files.size());
-                // The largest snapshot is that of the streams partition, whose rows are all on the heap.
-                values.put(
-                        Measure.SNAPSHOT_BYTES, sizes(files, ".snapshot").max().orElse(0));
+                values.put(Measure.SNAPSHOT_BYTES, largestSnapshot(files.keySet()));
                 values.put(
                         Measure.CHECKPOINT_BYTES, sizes(files, "checkpoints/").sum());
                 values.put(Measure.ROWS, countRows());
@@ -83,6 +84,22 @@ final class FootprintHistory {
         return files.entrySet().stream()
                 .filter(file -> file.getKey().contains(pathPart))
                 .mapToLong(Map.Entry::getValue);
+    }
+
+    /** A manifest starts with the name, chunk and length of its snapshot. */
+    private long largestSnapshot(Collection<String> files) throws IOException {
+        long largest = 0;
+        for (String file : files) {
+            if (file.endsWith(".manifest")) {
+                try (DataInputStream in = new DataInputStream(deployment.open(file))) {
+                    in.skipNBytes(MANIFEST_HEADER_BYTES);
+                    in.readUTF();
+                    in.readUTF();
+                    largest = Math.max(largest, in.readLong());
+                }
+            }
+        }
+        return largest;
     }
 
     private long countRows() throws IOException, RocksDBException {

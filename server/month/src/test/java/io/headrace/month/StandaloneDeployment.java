@@ -8,6 +8,7 @@ import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.net.TestPorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +76,11 @@ final class StandaloneDeployment implements Deployment {
             sizes.put(data.relativize(file).toString(), Files.size(file));
         }
         return sizes;
+    }
+
+    @Override
+    public InputStream open(String file) throws IOException {
+        return Files.newInputStream(data.resolve(file));
     }
 
     @Override

@@ -217,9 +217,7 @@ public final class HealthReporter {
         addSource(() -> checkpoints.lostFiles().entrySet().stream()
                 .flatMap(lost -> lost.getValue().stream()
                         .map(file -> new Problem(
-                                Problem.Kind.CHECKPOINT_CORRUPT,
-                                lost.getKey(),
-                                "both copies of " + file + " are corrupt or missing")))
+                                Problem.Kind.CHECKPOINT_CORRUPT, lost.getKey(), file + " has no intact copy")))
                 .toList());
     }
 }

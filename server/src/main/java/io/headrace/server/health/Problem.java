@@ -31,7 +31,7 @@ public record Problem(Kind kind, String subject, String message) {
         CHECKPOINT_CORRUPT(
                 true,
                 0,
-                "Both copies of a checkpoint file are corrupt or missing",
+                "A checkpoint file has no intact copy",
                 "keep the node running until it has stored new checkpoints, and check the storage"),
 
         // The log

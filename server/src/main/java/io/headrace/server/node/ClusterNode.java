@@ -204,7 +204,7 @@ public final class ClusterNode {
                 tier2,
                 all.segments,
                 all.streams,
-                startFormatUpgrader(self, registry, all.state, logs)::writableLevel);
+                startFormatUpgrader(self, registry, all.state, logs, checkpoints)::writableLevel);
         NodeMetrics metrics = new NodeMetrics();
         CommandBus<?, ?> bus = startCommandBuses(vertx, self.node(), all, metrics);
         TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
@@ -282,7 +282,11 @@ public final class ClusterNode {
     }
 
     private FormatUpgrader startFormatUpgrader(
-            ClusterMembership.Member self, ZooKeeperRegistry registry, ClusterState state, BookKeeperLogStore logs) {
+            ClusterMembership.Member self,
+            ZooKeeperRegistry registry,
+            ClusterState state,
+            BookKeeperLogStore logs,
+            RocksCheckpointStore checkpoints) {
         FormatUpgrader formats = started.add(
                 "format upgrader",
                 membership.startFormatUpgrader(self, () -> registry.isConnected() ? state.view() : ClusterView.EMPTY),
@@ -290,6 +294,7 @@ public final class ClusterNode {
         if (settings.get(Settings.COMPRESSION) == CompressionType.ZSTD) {
             logs.compression().setCondition(() -> formats.writableLevel().supports(FeatureLevel.COMPRESSION));
         }
+        checkpoints.setEmbeddingCondition(() -> formats.writableLevel().supports(FeatureLevel.MANY_STREAMS));
         return formats;
     }
 

@@ -123,6 +123,7 @@ public final class StandaloneServer {
                 "rows",
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
+        checkpoints.setEmbeddingCondition(() -> true);
 
         Vertx gatewayVertx = Listeners.createGatewayVertx(settings, started, ports);
         PartitionHost host = started.add(

@@ -55,7 +55,7 @@ final class OfflinePartition implements AutoCloseable {
         this.checkpoints = checkpoints;
         this.log = logs == null ? null : loop.<PartitionLog>await(opened -> logs.open(name, loop, () -> true, opened));
         this.epoch = log == null ? Epochs.startOfNextEra(checkpoints.highestEpoch(name)) : log.epoch();
-        this.store = checkpoints.open(name, epoch, machine.rows() != null, loop);
+        this.store = checkpoints.open(name, epoch, loop);
     }
 
     static StreamsMachine newStreamsMachine(int index, int count) {

@@ -12,7 +12,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.hadoop.fs.SafeModeAction;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants;
@@ -21,6 +25,9 @@ import org.apache.hadoop.hdfs.protocol.HdfsConstants;
 final class SharedStorageFaults {
     /** Suffix of the faults that each use up one of the {@link ColdStreamFixture}. */
     static final String CHUNK = "-chunk";
+
+    /** The checkpoint directories that have lost a single copy. An idle partition may still depend on the other checkpoint. */
+    private static final Set<org.apache.hadoop.fs.Path> WEAKENED = ConcurrentHashMap.newKeySet();
 
     private interface StorageAction {
         void run(SharedStorage storage) throws Exception;
@@ -95,13 +102,13 @@ final class SharedStorageFaults {
                 : Stream.of(children).flatMap(SharedStorageFaults::finalizedBlocks);
     }
 
-    /** Damages the first copy of every checkpoint file of one partition, and forces its recovery. */
+    /** Damages as many checkpoint files of one partition as it can lose, and forces its recovery. */
     private static Steps damageCheckpoints(Context context, FileDamage damage) throws IOException {
         SharedStorage storage = context.cluster().storage();
         eventually("a checkpoint exists", () -> !firstCopies(storage, "*").isEmpty());
         String partition = context.anyOf(firstCopies(storage, "*")).getParent().getName();
         Work inject = () -> context.cluster().failOverAfter(() -> {
-            var files = firstCopies(storage, partition);
+            var files = redundantFiles(storage, partition);
             context.note().accept(files.size() + " files of " + partition);
             for (var file : files) {
                 storage.damage(file, damage, content -> context.random().nextInt(content.length));
@@ -115,5 +122,26 @@ final class SharedStorageFaults {
         return storage.list("checkpoints/checkpoints/" + partition + "/*").stream()
                 .filter(file -> !file.getName().endsWith(".copy"))
                 .toList();
+    }
+
+    /** Returns the first of all pairs of copies, and the newest checkpoint that has only the previous one as a fallback. */
+    private static List<org.apache.hadoop.fs.Path> redundantFiles(SharedStorage storage, String partition)
+            throws IOException {
+        var all = storage.list("checkpoints/checkpoints/" + partition + "/*");
+        var files = new ArrayList<>(all);
+        files.removeIf(file -> !all.contains(file.suffix(".copy")));
+        all.stream()
+                .filter(file -> file.getName().endsWith(".manifest") && !files.contains(file))
+                .max(Comparator.comparing(file -> epochAndNumber(file.getName()), Arrays::compare))
+                .filter(newest -> WEAKENED.add(newest.getParent()))
+                .ifPresent(files::add);
+        return files;
+    }
+
+    private static long[] epochAndNumber(String name) {
+        return Stream.of(name.split("[-.]", -1))
+                .limit(2)
+                .mapToLong(Long::parseLong)
+                .toArray();
     }
 }

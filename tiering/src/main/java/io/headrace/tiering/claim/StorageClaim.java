@@ -71,6 +71,7 @@ public final class StorageClaim implements AutoCloseable {
 
     private final AtomicBoolean renewalQueued = new AtomicBoolean();
     private volatile boolean held;
+    private volatile boolean hasListedOwnToken;
     private volatile boolean isClosing;
     private volatile boolean isAwaitingPredecessor;
 
@@ -411,6 +412,22 @@ public final class StorageClaim implements AutoCloseable {
         String directory = ClaimToken.directory(issuer.owner());
         ClaimToken token = issuer.issue(isClosing);
         storage.put(directory + token.name(), "");
+        // Shared tokens are recognized by generation alone, so a second listing would show no more than the next check.
+        if (!(issuer instanceof SharedTokenIssuer) || !hasListedOwnToken) {
+            verifyAfterWriting(token, previous);
+            hasListedOwnToken = true;
+        }
+        renewedAt = start;
+        try {
+            issuer.confirm(token);
+            previous.headSet(token).forEach(older -> storage.delete(directory + older.name()));
+        } catch (StorageException e) {
+            LOG.debug("Failed to retire old tokens; retrying at the next renewal", e);
+        }
+    }
+
+    private void verifyAfterWriting(ClaimToken token, NavigableSet<ClaimToken> previous) {
+        String directory = ClaimToken.directory(issuer.owner());
         // Two copies may have passed the check concurrently. At least one of them now sees the other's token.
         NavigableSet<ClaimToken> stored = listAfterWriting(token);
         for (ClaimToken added : previous.isEmpty() ? stored : stored.tailSet(previous.last(), false)) {
@@ -420,13 +437,6 @@ public final class StorageClaim implements AutoCloseable {
                 storage.delete(directory + token.name());
                 throwIfConflict();
             }
-        }
-        renewedAt = start;
-        try {
-            issuer.confirm(token);
-            previous.headSet(token).forEach(older -> storage.delete(directory + older.name()));
-        } catch (StorageException e) {
-            LOG.debug("Failed to retire old tokens; retrying at the next renewal", e);
         }
     }
 

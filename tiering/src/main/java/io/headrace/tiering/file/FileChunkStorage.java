@@ -138,7 +138,7 @@ public final class FileChunkStorage extends BlockingChunkStorage {
 
     @Override
     public StorageTraits traits() {
-        return new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, referencesLog);
+        return new StorageTraits(true, MAX_OPEN_CHUNKS, 1, true, referencesLog, false);
     }
 
     @Override

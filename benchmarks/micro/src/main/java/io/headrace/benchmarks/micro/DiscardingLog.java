@@ -29,7 +29,7 @@ final class DiscardingLog implements LogStore, CheckpointStore, PartitionLog, Pa
     }
 
     @Override
-    public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
+    public PartitionCheckpoints open(String partition, long epoch, Loop loop) {
         return this;
     }
 

@@ -29,13 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores and loads checkpoint files as chunks, keeping two copies of each. Methods block, bounded by the storage
+ * Stores and loads checkpoint files as chunks, most of them in two copies. Methods block, bounded by the storage
  * timeouts. They throw a {@link LogException} of kind CORRUPT if a chunk is definitely corrupt or missing, LOCAL if a
  * local file cannot be read or written, and UNAVAILABLE otherwise.
  */
 final class CheckpointChunkStore {
     /** Maximum number of bytes transferred and buffered at a time. */
     static final int MAX_PART_BYTES = 20 << 20;
+
+    /** Every checkpoint uploads its embedded files again, so their total size is limited. */
+    private static final int MAX_EMBEDDED_BYTES = 256 << 10;
+
+    /** Object stores charge for requests, but not for uploaded bytes. */
+    private static final int MAX_EMBEDDED_OBJECT_BYTES = 1 << 20;
 
     private static final CallbackExecutor DIRECT_EXECUTOR = Runnable::run;
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointChunkStore.class);
@@ -56,6 +62,15 @@ final class CheckpointChunkStore {
         return await("storage identity", callback -> storage.identity(DIRECT_EXECUTOR, callback));
     }
 
+    int maxEmbeddedBytes() {
+        return storage.traits().readableBeforeSeal() ? MAX_EMBEDDED_BYTES : MAX_EMBEDDED_OBJECT_BYTES;
+    }
+
+    /** Returns whether a manifest's chunk has a second copy; see the package documentation. */
+    boolean hasCopy(Manifest manifest) {
+        return !storage.traits().replicated() || manifest.embeddedFiles().isEmpty();
+    }
+
     /** Uploads a file to a new chunk. */
     StoredFile store(String chunk, Path file) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -70,13 +85,11 @@ final class CheckpointChunkStore {
     }
 
     /** Uploads a buffer to a new chunk. The caller retains ownership of the buffer. */
-    StoredFile store(String chunk, ByteBuf bytes) {
-        int start = bytes.readerIndex();
-        return store(
-                "",
-                chunk,
-                bytes.readableBytes(),
-                (offset, length) -> bytes.retainedSlice(start + (int) offset, length));
+    StoredFile store(String chunk, ByteBuf bytes, boolean withCopy) {
+        Source source = (offset, length) -> bytes.retainedSlice(bytes.readerIndex() + (int) offset, length);
+        return withCopy
+                ? store("", chunk, bytes.readableBytes(), source)
+                : storeCopy("", chunk, bytes.readableBytes(), source);
     }
 
     private StoredFile store(String name, String chunk, long length, Source source) {
@@ -128,13 +141,13 @@ final class CheckpointChunkStore {
             return read.apply(chunk);
         } catch (LogException first) {
             throwUnlessCorrupt(first);
-            LOG.warn("Falling back to the second copy: {}", first.getMessage());
+            LOG.warn("Looking for a second copy: {}", first.getMessage());
             try {
                 return read.apply(chunk + StoredFile.COPY_SUFFIX);
             } catch (LogException second) {
                 throwUnlessCorrupt(second);
                 throw new LogException(
-                        LogException.Kind.CORRUPT, first.getMessage() + "; the second copy is also unusable", second);
+                        LogException.Kind.CORRUPT, first.getMessage() + "; there is no intact second copy", second);
             }
         }
     }

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
 final class CheckpointUploader {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointUploader.class);
     static final String ROOT = "checkpoints/";
+    private static final String SNAPSHOT_NAME = "";
     private static final String TABLE_SUFFIX = ".sst";
     private static final Pattern CHUNK_NAME = Pattern.compile("(\\d{1,18})-(\\d{1,18})\\.[a-z.]+");
     private static final Pattern OTHER_FILE = Pattern.compile("CURRENT|MANIFEST-\\d+");
@@ -57,7 +59,7 @@ final class CheckpointUploader {
     private final Map<String, StoredFile> tables = new HashMap<>();
 
     /** Checkpoints that this owner has restored or stored. */
-    private final Map<Checkpoint, Manifest> known = new HashMap<>();
+    private final Map<Checkpoint, StoredCheckpoint> known = new HashMap<>();
 
     /** Chunks that may exist and that this owner is allowed to delete. Failed deletions are moved to the end. */
     private final Set<String> deletionCandidates = new LinkedHashSet<>();
@@ -66,6 +68,9 @@ final class CheckpointUploader {
 
     /** The checkpoint that was restored from local files, until its table files have been looked up in the storage. */
     private @Nullable Manifest unchecked;
+
+    /** The published checkpoint that precedes the restored one, until it has been read or replaced. */
+    private @Nullable Checkpoint fallback;
 
     private long number;
     private boolean listed;
@@ -93,7 +98,7 @@ final class CheckpointUploader {
      * @throws LogException CORRUPT if the manifest is corrupt or missing, or UNAVAILABLE if the checkpoint is in a
      *     different storage
      */
-    Manifest readManifest(Checkpoint checkpoint) {
+    ManifestChunk read(Checkpoint checkpoint) {
         String chunk = manifestChunk(checkpoint);
         String checkpointStorage =
                 checkpoint.location().substring(0, checkpoint.location().length() - chunk.length() - 1);
@@ -106,14 +111,15 @@ final class CheckpointUploader {
         return CheckpointChunkStore.fromEitherCopy(chunk, copy -> load(copy, frame -> frame == checkpoint.frame()));
     }
 
-    private Manifest load(String chunk, LongPredicate isExpectedFrame) {
+    private ManifestChunk load(String chunk, LongPredicate isExpectedFrame) {
         ByteBuf bytes = chunks.load(chunk);
         try {
-            Manifest manifest = Manifest.decode(bytes);
+            ManifestChunk content = ManifestChunk.decode(bytes);
+            Manifest manifest = content.manifest();
             if (!isExpectedFrame.test(manifest.frame())) {
                 throw new IllegalArgumentException("unexpected frame number " + manifest.frame());
             }
-            return manifest;
+            return content;
         } catch (IllegalArgumentException e) {
             throw CheckpointChunkStore.corruptionException(chunk, String.valueOf(e.getMessage()));
         } finally {
@@ -140,6 +146,7 @@ final class CheckpointUploader {
                 found.add(new Checkpoint(
                         identity() + ":" + chunk,
                         CheckpointChunkStore.fromEitherCopy(chunk, copy -> load(copy, frame -> true))
+                                .manifest()
                                 .frame()));
             } catch (LogException e) {
                 CheckpointChunkStore.throwUnlessCorrupt(e);
@@ -163,7 +170,7 @@ final class CheckpointUploader {
         return Long.parseLong(location.substring(location.lastIndexOf('/') + 1, location.lastIndexOf('-')));
     }
 
-    private static String manifestChunk(Checkpoint checkpoint) {
+    static String manifestChunk(Checkpoint checkpoint) {
         String location = checkpoint.location();
         int colon = location.indexOf(':');
         if (colon < 0) {
@@ -175,7 +182,7 @@ final class CheckpointUploader {
     /** Returns the checkpoint's table files for which both copies exist. These do not need to be uploaded again. */
     List<StoredFile> existingTables(Manifest manifest) {
         return manifest.tables().stream()
-                .filter(table -> chunks.exists(table) && chunks.exists(table.copy()))
+                .filter(table -> !table.isEmbedded() && chunks.exists(table) && chunks.exists(table.copy()))
                 .toList();
     }
 
@@ -184,23 +191,42 @@ final class CheckpointUploader {
      *
      * @param storedTables the table files that do not need to be uploaded again
      */
-    void onRestored(Checkpoint checkpoint, Manifest manifest, List<StoredFile> storedTables) {
-        known.put(checkpoint, manifest);
+    void onRestored(Checkpoint checkpoint, StoredCheckpoint stored, List<StoredFile> storedTables) {
+        known.put(checkpoint, stored);
         storedTables.forEach(table -> tables.put(table.name(), table));
     }
 
     /** Records a restore from local files. The storage is not accessed before the next upload. */
-    void onRestoredLocally(Checkpoint checkpoint, Manifest manifest) {
-        known.put(checkpoint, manifest);
-        unchecked = manifest;
+    void onRestoredLocally(Checkpoint checkpoint, StoredCheckpoint stored) {
+        known.put(checkpoint, stored);
+        unchecked = stored.manifest();
     }
 
-    /** Returns the manifest of a checkpoint that {@link #save} has just returned. */
-    Manifest manifestOf(Checkpoint checkpoint) {
+    void setFallback(Checkpoint checkpoint) {
+        fallback = checkpoint;
+    }
+
+    /** Adds the fallback checkpoint to the {@link #neededFiles}. Returns its manifest's chunk if that has no intact copy. */
+    Optional<StoredFile> loadFallback() {
+        Checkpoint older = fallback;
+        if (older != null) {
+            try {
+                known.put(older, StoredCheckpoint.of(older, read(older)));
+                fallback = null;
+            } catch (LogException e) {
+                CheckpointChunkStore.throwUnlessCorrupt(e);
+                return Optional.of(new StoredFile("", manifestChunk(older), 0, 0));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Describes a checkpoint that {@link #save} has just returned. */
+    StoredCheckpoint describe(Checkpoint checkpoint) {
         return Objects.requireNonNull(known.get(checkpoint));
     }
 
-    /** Returns the table files in a directory that have not been uploaded yet. */
+    /** Returns the table files in a directory that have no chunk of their own. */
     List<Path> newTables(Path files) throws IOException {
         if (unchecked != null) {
             existingTables(unchecked).forEach(table -> tables.put(table.name(), table));
@@ -218,37 +244,66 @@ final class CheckpointUploader {
     /**
      * Uploads a checkpoint.
      *
-     * @param files the directory that contains the database files, or null if there is no database
+     * @param files the directory that contains the database files
+     * @param mayEmbed whether small files go into the manifest's chunk
      */
-    Checkpoint save(long frame, @Nullable Path files, ByteBuf snapshot) {
+    Checkpoint save(long frame, Path files, ByteBuf snapshot, boolean mayEmbed) throws IOException {
         // Fetch the identity first, because doing so verifies the storage claim.
         String storage = identity();
+        Map<String, ByteBuf> embedded = mayEmbed ? readSmallFiles(files, snapshot) : Map.of();
         Map<String, StoredFile> storedTables = new TreeMap<>();
         Map<String, ByteBuf> others = new TreeMap<>();
-        if (files != null) {
-            store(files, storedTables, others);
-        }
-        StoredFile stored = chunks.store(newChunk("snapshot"), snapshot);
-        Manifest manifest = new Manifest(frame, stored, new ArrayList<>(storedTables.values()), others);
-        String chunk = newChunk("manifest");
-        chunks.store(chunk, manifest.encode());
-        Checkpoint checkpoint = new Checkpoint(storage + ":" + chunk, frame);
-        known.put(checkpoint, manifest);
+        store(files, embedded, storedTables, others);
+        StoredFile storedSnapshot = embedded.containsKey(SNAPSHOT_NAME)
+                ? StoredFile.embedded(SNAPSHOT_NAME, snapshot)
+                : chunks.store(newChunk("snapshot", true), snapshot, true);
+        Manifest manifest = new Manifest(frame, storedSnapshot, new ArrayList<>(storedTables.values()), others);
+        boolean withCopy = chunks.hasCopy(manifest);
+        StoredFile file =
+                chunks.store(newChunk("manifest", withCopy), new ManifestChunk(manifest, embedded).encode(), withCopy);
+        Checkpoint checkpoint = new Checkpoint(storage + ":" + file.chunk(), frame);
+        known.put(checkpoint, new StoredCheckpoint(manifest, file));
         tables.keySet().retainAll(storedTables.keySet());
         return checkpoint;
     }
 
-    private void store(Path files, Map<String, StoredFile> storedTables, Map<String, ByteBuf> others) {
+    /** Selects the files to embed: the snapshot, and then the smallest table files that have no chunk of their own. */
+    private Map<String, ByteBuf> readSmallFiles(Path files, ByteBuf snapshot) throws IOException {
+        Map<String, ByteBuf> embedded = new HashMap<>();
+        long remaining = chunks.maxEmbeddedBytes();
+        if (snapshot.readableBytes() <= remaining) {
+            embedded.put(SNAPSHOT_NAME, Unpooled.copiedBuffer(snapshot));
+            remaining -= snapshot.readableBytes();
+        }
+        List<Path> candidates = new ArrayList<>(newTables(files));
+        candidates.sort(Comparator.comparingLong(file -> file.toFile().length()));
+        for (Path file : candidates) {
+            remaining -= Files.size(file);
+            if (remaining >= 0) {
+                embedded.put(CheckpointChunkStore.fileName(file), Unpooled.wrappedBuffer(Files.readAllBytes(file)));
+            }
+        }
+        return embedded;
+    }
+
+    private void store(
+            Path files,
+            Map<String, ByteBuf> embedded,
+            Map<String, StoredFile> storedTables,
+            Map<String, ByteBuf> others) {
         try (Stream<Path> all = Files.list(files)) {
             for (Path file : all.sorted().toList()) {
                 if (stopped.getAsBoolean()) {
                     throw new LogException(LogException.Kind.UNAVAILABLE, "partition is closed");
                 }
                 String name = CheckpointChunkStore.fileName(file);
-                if (name.endsWith(TABLE_SUFFIX)) {
+                ByteBuf content = embedded.get(name);
+                if (content != null) {
+                    storedTables.put(name, StoredFile.embedded(name, content));
+                } else if (name.endsWith(TABLE_SUFFIX)) {
                     StoredFile table = tables.get(name);
                     if (table == null) {
-                        table = chunks.store(newChunk("sst"), file);
+                        table = chunks.store(newChunk("sst", true), file);
                         tables.put(name, table);
                     }
                     storedTables.put(name, table);
@@ -261,10 +316,12 @@ final class CheckpointUploader {
         }
     }
 
-    private String newChunk(String kind) {
+    private String newChunk(String kind, boolean withCopy) {
         String chunk = prefix + epoch + "-" + ++number + "." + kind;
         deletionCandidates.add(chunk);
-        deletionCandidates.add(chunk + StoredFile.COPY_SUFFIX);
+        if (withCopy) {
+            deletionCandidates.add(chunk + StoredFile.COPY_SUFFIX);
+        }
         return chunk;
     }
 
@@ -276,19 +333,30 @@ final class CheckpointUploader {
     Set<StoredFile> neededFiles() {
         // An uploaded table file that no checkpoint references yet will be part of the next one.
         Set<StoredFile> files = new LinkedHashSet<>(tables.values());
-        known.forEach((checkpoint, manifest) -> {
-            files.add(CheckpointChunkStore.describe(manifestChunk(checkpoint), manifest.encode()));
-            files.add(manifest.snapshot());
-            files.addAll(manifest.tables());
-        });
+        for (StoredCheckpoint stored : known.values()) {
+            files.add(stored.file());
+            files.addAll(stored.manifest().files());
+        }
+        files.removeIf(StoredFile::isEmbedded);
         return files;
+    }
+
+    /** Returns all copies of each of the {@link #neededFiles}. */
+    List<List<StoredFile>> neededCopies() {
+        List<StoredFile> single = known.values().stream()
+                .filter(stored -> !chunks.hasCopy(stored.manifest()))
+                .map(StoredCheckpoint::file)
+                .toList();
+        return neededFiles().stream()
+                .map(file -> single.contains(file) ? List.of(file) : List.of(file, file.copy()))
+                .toList();
     }
 
     /** See {@link RocksCheckpointStore#findDamagedFiles}. */
     List<String> findDamagedFiles(List<Checkpoint> checkpoints) {
-        checkpoints.forEach(checkpoint -> known.put(checkpoint, readManifest(checkpoint)));
-        return neededFiles().stream()
-                .flatMap(file -> Stream.of(file, file.copy()))
+        checkpoints.forEach(checkpoint -> known.put(checkpoint, StoredCheckpoint.of(checkpoint, read(checkpoint))));
+        return neededCopies().stream()
+                .flatMap(List::stream)
                 .filter(file -> !chunks.isIntact(file, bytes -> {}))
                 .map(StoredFile::chunk)
                 .toList();
@@ -302,6 +370,7 @@ final class CheckpointUploader {
     /** Deletes all chunks that are not referenced by the currently published checkpoints. Returns false on failure. */
     boolean onPublished(List<Checkpoint> kept) {
         known.keySet().retainAll(kept);
+        fallback = null;
         Set<String> needed = new HashSet<>();
         for (StoredFile file : neededFiles()) {
             needed.add(file.chunk());

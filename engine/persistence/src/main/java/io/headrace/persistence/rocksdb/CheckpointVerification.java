@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The result of verifying a partition's stored checkpoints.
  *
- * @param files the number of files checked; both copies of each are read
+ * @param files the number of files checked; all copies of each are read
  * @param bytes the total size of all copies
  * @param repaired corrupt or missing chunks that were restored from their other copy
  * @param lost chunks without an intact copy; the partition replaces them by taking new checkpoints

@@ -4,6 +4,7 @@ package io.headrace.persistence.rocksdb;
 import io.headrace.engine.log.LogException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,19 +41,22 @@ final class CheckpointVerifier {
 
     /** See {@link RocksCheckpointStore#verify}. */
     CheckpointVerification verify(LongConsumer bytesRead) {
-        Set<StoredFile> files = callInUploadQueue(uploads::neededFiles);
         List<String> repaired = new ArrayList<>();
         List<String> unrepaired = new ArrayList<>();
-        for (StoredFile file : files) {
-            boolean firstIntact = chunks.isIntact(file, bytesRead);
-            boolean copyIntact = chunks.isIntact(file.copy(), bytesRead);
-            if (!firstIntact && !copyIntact) {
+        callInUploadQueue(this::loadFallback).ifPresent(file -> unrepaired.add(file.chunk()));
+        List<List<StoredFile>> files = callInUploadQueue(uploads::neededCopies);
+        for (List<StoredFile> copies : files) {
+            StoredFile file = copies.get(0);
+            List<StoredFile> intact = copies.stream()
+                    .filter(copy -> chunks.isIntact(copy, bytesRead))
+                    .toList();
+            if (intact.isEmpty()) {
                 if (runIfStillNeeded(file, () -> markLost(file))) {
                     unrepaired.add(file.chunk());
                 }
-            } else if (firstIntact != copyIntact) {
-                StoredFile corrupt = firstIntact ? file.copy() : file;
-                if (runIfStillNeeded(file, () -> chunks.repair(corrupt, firstIntact ? file : file.copy()))) {
+            } else if (intact.size() < copies.size()) {
+                StoredFile corrupt = intact.contains(file) ? file.copy() : file;
+                if (runIfStillNeeded(file, () -> chunks.repair(corrupt, intact.get(0)))) {
                     LOG.warn(
                             "Checkpoint file {} was corrupt or missing and has been restored from its other copy",
                             corrupt.chunk());
@@ -60,12 +64,21 @@ final class CheckpointVerifier {
                 }
             }
         }
-        return new CheckpointVerification(
-                files.size(), 2 * files.stream().mapToLong(StoredFile::length).sum(), repaired, unrepaired);
+        long bytes = files.stream()
+                .flatMap(List::stream)
+                .mapToLong(StoredFile::length)
+                .sum();
+        return new CheckpointVerification(files.size(), bytes, repaired, unrepaired);
+    }
+
+    private Optional<StoredFile> loadFallback() {
+        Optional<StoredFile> corrupt = uploads.loadFallback();
+        corrupt.ifPresent(this::markLost);
+        return corrupt;
     }
 
     private void markLost(StoredFile file) {
-        LOG.error("Both copies of checkpoint file {} are corrupt or missing; taking new checkpoints", file.chunk());
+        LOG.error("Checkpoint file {} has no intact copy; taking new checkpoints", file.chunk());
         uploads.discard(file);
         lost.add(file);
     }

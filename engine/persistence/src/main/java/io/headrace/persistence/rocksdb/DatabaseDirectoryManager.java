@@ -2,6 +2,7 @@
 package io.headrace.persistence.rocksdb;
 
 import io.headrace.engine.log.LogException;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -13,6 +14,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -58,8 +60,9 @@ final class DatabaseDirectoryManager {
      * kept for the next attempt.
      *
      * @param cached further directories that may contain the files
+     * @param download writes a table file to a path
      */
-    Path build(Manifest manifest, CheckpointChunkStore chunks, List<Path> cached) throws IOException {
+    Path build(Manifest manifest, List<Path> cached, BiConsumer<StoredFile, Path> download) throws IOException {
         Path target = newPath("rows");
         List<Path> previous = directories();
         try {
@@ -78,7 +81,8 @@ final class DatabaseDirectoryManager {
                     missing.add(table);
                 }
             }
-            fetch(missing, manifest, chunks, target);
+            missing.forEach(table -> download.accept(table, target.resolve(table.name())));
+            manifest.inlineFiles().forEach((name, bytes) -> write(target.resolve(requireValidName(name)), bytes));
             isKept = true;
             return target;
         } catch (LogException e) {
@@ -110,16 +114,12 @@ final class DatabaseDirectoryManager {
         }
     }
 
-    private static void fetch(List<StoredFile> missing, Manifest manifest, CheckpointChunkStore chunks, Path target) {
-        missing.forEach(table -> chunks.load(table, target.resolve(table.name())));
-        manifest.inlineFiles().forEach((name, bytes) -> {
-            Path file = target.resolve(requireValidName(name));
-            try {
-                Files.write(file, ByteBufUtil.getBytes(bytes));
-            } catch (IOException e) {
-                throw new LogException(LogException.Kind.LOCAL, "failed to write " + file + ": " + e, e);
-            }
-        });
+    static void write(Path file, ByteBuf bytes) {
+        try {
+            Files.write(file, ByteBufUtil.getBytes(bytes));
+        } catch (IOException e) {
+            throw new LogException(LogException.Kind.LOCAL, "failed to write " + file + ": " + e, e);
+        }
     }
 
     private static String requireValidName(String name) {

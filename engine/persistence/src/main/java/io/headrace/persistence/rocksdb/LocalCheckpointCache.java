@@ -28,11 +28,11 @@ final class LocalCheckpointCache {
     private static final String SNAPSHOT = "snapshot";
 
     /** A checkpoint whose snapshot and table files are in {@code directory}. */
-    record Entry(String partition, Manifest manifest, Path directory) {
+    record Entry(String partition, StoredCheckpoint stored, Path directory) {
         /** Returns the snapshot, or empty if its file is corrupt or missing. */
         Optional<ByteBuf> readSnapshot() {
             try {
-                StoredFile expected = manifest.snapshot();
+                StoredFile expected = stored.manifest().snapshot();
                 return Optional.of(Unpooled.wrappedBuffer(Files.readAllBytes(directory.resolve(SNAPSHOT))))
                         .filter(bytes -> CheckpointChunkStore.describe(expected.chunk(), bytes)
                                 .equals(expected));
@@ -66,9 +66,9 @@ final class LocalCheckpointCache {
     /**
      * Adds a checkpoint, unless the disk fails.
      *
-     * @param tables the directory of the table files, or null if the partition has no rows
+     * @param tables the directory of the table files
      */
-    void add(String partition, Checkpoint checkpoint, Manifest manifest, @Nullable Path tables, ByteBuf snapshot) {
+    void add(String partition, Checkpoint checkpoint, StoredCheckpoint stored, Path tables, ByteBuf snapshot) {
         if (root == null) {
             return;
         }
@@ -78,12 +78,10 @@ final class LocalCheckpointCache {
             try (OutputStream out = Files.newOutputStream(directory.resolve(SNAPSHOT))) {
                 snapshot.getBytes(snapshot.readerIndex(), out, snapshot.readableBytes());
             }
-            if (tables != null) {
-                for (StoredFile table : manifest.tables()) {
-                    Files.createLink(directory.resolve(table.name()), tables.resolve(table.name()));
-                }
+            for (StoredFile table : stored.manifest().tables()) {
+                Files.createLink(directory.resolve(table.name()), tables.resolve(table.name()));
             }
-            Entry previous = entries.put(checkpoint, new Entry(partition, manifest, directory));
+            Entry previous = entries.put(checkpoint, new Entry(partition, stored, directory));
             if (previous != null) {
                 DatabaseDirectoryManager.delete(previous.directory);
             }

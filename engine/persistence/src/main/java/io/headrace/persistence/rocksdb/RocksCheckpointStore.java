@@ -23,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -46,6 +47,8 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
 
     /** Restores from local files, so that these restores do not queue behind downloads from an unresponsive storage. */
     private final ExecutorService localRestoreExecutor;
+
+    private volatile BooleanSupplier embeddingCondition = () -> false;
 
     /**
      * Loads the RocksDB native library for other users of RocksDB in this process, such as a bookie.
@@ -102,12 +105,23 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
         return Executors.newFixedThreadPool(count, DaemonThreads.factory(name));
     }
 
+    /**
+     * Stores small checkpoints as one chunk while a thread-safe condition holds. Version 0.3.0 cannot read them. They rely on
+     * the previous checkpoint and the log for redundancy, so a rebuild, which leaves neither, must not set a condition.
+     */
+    public void setEmbeddingCondition(BooleanSupplier condition) {
+        embeddingCondition = condition;
+    }
+
+    boolean mayEmbed() {
+        return embeddingCondition.getAsBoolean();
+    }
+
     @Override
-    public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
+    public PartitionCheckpoints open(String partition, long epoch, Loop loop) {
         return new RocksPartitionCheckpoints(
                 partition,
                 epoch,
-                withRows,
                 loop,
                 this,
                 new SerialQueue(restoreExecutor),
@@ -116,7 +130,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     /**
-     * Verifies both copies of each checkpoint file of an open partition, and repairs a corrupt or missing copy from the
+     * Verifies all copies of each checkpoint file of an open partition, and repairs a corrupt or missing copy from the
      * other. This method blocks.
      *
      * @param bytesRead called on the calling thread after each read; may sleep to limit the read rate

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -28,8 +29,9 @@ import org.rocksdb.RocksDBException;
  */
 final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     private final String partition;
-    private final boolean withRows;
+
     private final Loop loop;
+    private final BooleanSupplier mayEmbed;
     private final RocksSharedResources memory;
     private final CheckpointChunkStore chunks;
     private final Executor readers;
@@ -51,21 +53,21 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     /** Accessed only on the event loop. */
     private StateBase base = StateBase.EMPTY;
 
-    /** Changed only in the write queue. Null before the restore, or if the partition has no rows. */
+    /** Changed only in the write queue. Null before the restore and after closing. */
     private volatile @Nullable RocksStateBase opened;
 
     RocksPartitionCheckpoints(
             String partition,
             long epoch,
-            boolean withRows,
             Loop loop,
             RocksCheckpointStore store,
             SerialQueue restoreQueue,
             SerialQueue writeQueue,
             SerialQueue uploadQueue) {
         this.partition = partition;
-        this.withRows = withRows;
+
         this.loop = loop;
+        this.mayEmbed = store::mayEmbed;
         this.memory = store.memory();
         this.chunks = store.chunks();
         this.readers = store.readers();
@@ -144,15 +146,14 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     /**
      * The initial state for a new owner.
      *
-     * @param rows the database directory, or null if the partition has no rows
+     * @param rows the database directory
      * @param description describes the database's origin in error messages
      * @param onOpen runs once the database is open
      */
-    private record InitialState(ByteBuf snapshot, @Nullable Path rows, String description, Runnable onOpen) {}
+    private record InitialState(ByteBuf snapshot, Path rows, String description, Runnable onOpen) {}
 
     private InitialState emptyState() throws IOException {
-        return new InitialState(
-                Unpooled.EMPTY_BUFFER, withRows ? directory.newPath("rows") : null, "an empty database", () -> {});
+        return new InitialState(Unpooled.EMPTY_BUFFER, directory.newPath("rows"), "an empty database", () -> {});
     }
 
     private @Nullable InitialState loadLocal(Checkpoint checkpoint) throws IOException {
@@ -161,25 +162,34 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
         if (cached == null || snapshot == null) {
             return null;
         }
-        Path rows = withRows ? directory.build(cached.manifest(), chunks, List.of(cached.directory())) : null;
+        Path rows = directory.build(cached.stored().manifest(), List.of(cached.directory()), (table, target) -> {
+            if (table.isEmbedded()) {
+                uploads.read(checkpoint).loadTable(table, target, chunks);
+            } else {
+                chunks.load(table, target);
+            }
+        });
         return new InitialState(
-                snapshot, rows, checkpoint.toString(), () -> uploads.onRestoredLocally(checkpoint, cached.manifest()));
+                snapshot, rows, checkpoint.toString(), () -> uploads.onRestoredLocally(checkpoint, cached.stored()));
     }
 
     private InitialState fetch(Checkpoint checkpoint) throws IOException {
-        Manifest manifest = uploads.readManifest(checkpoint);
-        ByteBuf snapshot = chunks.load(manifest.snapshot());
+        ManifestChunk content = uploads.read(checkpoint);
+        Manifest manifest = content.manifest();
+        StoredCheckpoint stored = StoredCheckpoint.of(checkpoint, content);
+        ByteBuf snapshot = content.loadSnapshot(chunks);
         boolean complete = false;
         try {
-            Path rows = withRows ? directory.build(manifest, chunks, List.of()) : null;
+            Path rows =
+                    directory.build(manifest, List.of(), (table, target) -> content.loadTable(table, target, chunks));
             List<StoredFile> existingTables = uploads.existingTables(manifest);
-            cache.add(partition, checkpoint, manifest, rows, snapshot);
+            cache.add(partition, checkpoint, stored, rows, snapshot);
             complete = true;
             return new InitialState(
                     snapshot,
                     rows,
                     checkpoint.toString(),
-                    () -> uploads.onRestored(checkpoint, manifest, existingTables));
+                    () -> uploads.onRestored(checkpoint, stored, existingTables));
         } finally {
             if (!complete) {
                 snapshot.release();
@@ -189,10 +199,7 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
 
     private void open(InitialState fetched) {
         closeDatabase();
-        Path path = fetched.rows;
-        if (path != null) {
-            open(path, fetched.description);
-        }
+        open(fetched.rows, fetched.description);
         fetched.onOpen.run();
     }
 
@@ -272,38 +279,36 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     public void save(long frame, ByteBuf snapshot, Callback<Checkpoint> saved) {
         writeQueue.execute(() -> {
             RocksStateBase rows = opened;
-            Path files = null;
+            if (rows == null) {
+                snapshot.release();
+                return;
+            }
+            Path files;
             try {
-                if (rows != null) {
-                    rows.database().flush();
-                    files = directory.newPath("checkpoint");
-                    rows.database().checkpoint(files);
-                }
+                rows.database().flush();
+                files = directory.newPath("checkpoint");
+                rows.database().checkpoint(files);
             } catch (RocksDBException | IOException | RuntimeException | Error e) {
                 snapshot.release();
                 runOnLoop(() -> saved.failed(toLogException("checkpoint rows", e)));
                 return;
             }
-            Path links = files;
-            uploadQueue.execute(() -> upload(frame, links, snapshot, saved));
+
+            uploadQueue.execute(() -> upload(frame, files, snapshot, saved));
         });
     }
 
-    private void upload(long frame, @Nullable Path files, ByteBuf snapshot, Callback<Checkpoint> saved) {
+    private void upload(long frame, Path files, ByteBuf snapshot, Callback<Checkpoint> saved) {
         try {
-            if (files != null) {
-                verify(files);
-            }
-            Checkpoint checkpoint = uploads.save(frame, files, snapshot);
-            cache.add(partition, checkpoint, uploads.manifestOf(checkpoint), files, snapshot);
+            verify(files);
+            Checkpoint checkpoint = uploads.save(frame, files, snapshot, mayEmbed.getAsBoolean());
+            cache.add(partition, checkpoint, uploads.describe(checkpoint), files, snapshot);
             runOnLoop(() -> saved.done(checkpoint));
         } catch (RocksDBException | IOException | RuntimeException | Error e) {
             runOnLoop(() -> saved.failed(toLogException("store a checkpoint", e)));
         } finally {
             snapshot.release();
-            if (files != null) {
-                DatabaseDirectoryManager.delete(files);
-            }
+            DatabaseDirectoryManager.delete(files);
         }
     }
 
@@ -331,6 +336,11 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
                 verifier.onPublished();
             }
         });
+    }
+
+    @Override
+    public void setFallback(Checkpoint fallback) {
+        uploadQueue.execute(() -> uploads.setFallback(fallback));
     }
 
     @Override

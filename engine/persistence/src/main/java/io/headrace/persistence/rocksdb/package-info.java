@@ -26,6 +26,10 @@
  * {@code CheckpointVerifier} repairs one from the other. Chunk names include the owner's epoch, so a stale owner cannot
  * modify its successor's chunks, and chunks orphaned by a crash can be found by listing.
  *
+ * <p>Small files are embedded in the manifest's chunk instead, so a small checkpoint is one chunk and shares nothing. If it
+ * is lost, recovery uses the previous checkpoint and the log. That suffices on replicated storage. A plain directory may be
+ * a single disk, and has no request costs, so there the chunk has a second copy too.
+ *
  * <p>Removed rows stay in table files and checkpoints until RocksDB compacts them. {@code CheckpointEraser} forces that.
  *
  * <p>A cluster node also keeps the latest checkpoint on its own disk ({@code LocalCheckpointCache}), and prefers that copy.

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CrashingChunkStorage implements ChunkStorage {
     private final ChunkStorage storage;
+    private final StorageTraits traits;
     private final AtomicInteger operations = new AtomicInteger();
     private volatile int last = Integer.MAX_VALUE;
     private volatile boolean lastTakesEffect;
@@ -32,7 +33,12 @@ final class CrashingChunkStorage implements ChunkStorage {
     private volatile String undeletableChunk = "";
 
     CrashingChunkStorage(ChunkStorage storage) {
+        this(storage, storage.traits());
+    }
+
+    CrashingChunkStorage(ChunkStorage storage, StorageTraits traits) {
         this.storage = storage;
+        this.traits = traits;
     }
 
     /** Returns the number of operations so far. */
@@ -106,7 +112,7 @@ final class CrashingChunkStorage implements ChunkStorage {
 
     @Override
     public StorageTraits traits() {
-        return storage.traits();
+        return traits;
     }
 
     @Override

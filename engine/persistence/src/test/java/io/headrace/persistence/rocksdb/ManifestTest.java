@@ -13,11 +13,13 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class ManifestTest {
-    private static final Manifest MANIFEST = new Manifest(
-            11,
-            new StoredFile("", "a/7-1.snapshot", 5, 0x01020304),
-            List.of(new StoredFile("000009.sst", "a/3-8.sst", 1L << 33, -1)),
-            Map.of("CURRENT", Unpooled.wrappedBuffer(new byte[] {0x4d})));
+    private static final ManifestChunk MANIFEST = new ManifestChunk(
+            new Manifest(
+                    11,
+                    new StoredFile("", "a/7-1.snapshot", 5, 0x01020304),
+                    List.of(new StoredFile("000009.sst", "a/3-8.sst", 1L << 33, -1)),
+                    Map.of("CURRENT", Unpooled.wrappedBuffer(new byte[] {0x4d}))),
+            Map.of());
 
     /** This encoding must remain readable by all future versions. */
     private static final String BYTES = "48524350" + "01" + "000000000000000b"
@@ -36,7 +38,19 @@ class ManifestTest {
 
     @Test
     void decodesVersion1Format() {
-        assertThat(Manifest.decode(bytes())).isEqualTo(MANIFEST);
+        assertThat(ManifestChunk.decode(bytes())).isEqualTo(MANIFEST);
+    }
+
+    @Test
+    void encodesAndDecodesEmbeddedFilesAsVersion2() {
+        ManifestChunk chunk = new ManifestChunk(
+                new Manifest(11, new StoredFile("", "", 1, 7), List.of(new StoredFile("t", "", 2, 8)), Map.of()),
+                Map.of("", Unpooled.wrappedBuffer(new byte[] {10}), "t", Unpooled.wrappedBuffer(new byte[] {11, 12})));
+
+        assertThat(ByteBufUtil.hexDump(chunk.encode()))
+                .isEqualTo("4852435002000000000000000b" + "00000000000000000000000100000007" + "00000001"
+                        + "0001740000000000000000000200000008" + "00000000" + "0a0b0c" + "1d2e55b5");
+        assertThat(ManifestChunk.decode(chunk.encode())).isEqualTo(chunk);
     }
 
     @Test
@@ -53,15 +67,15 @@ class ManifestTest {
 
     @Test
     void rejectsNewerFormatVersion() {
-        ByteBuf newer = Unpooled.copiedBuffer(bytes()).setByte(4, 2);
+        ByteBuf newer = Unpooled.copiedBuffer(bytes()).setByte(4, 3);
         CRC32C crc = new CRC32C();
         crc.update(newer.nioBuffer(0, newer.writerIndex() - 4));
         newer.setInt(newer.writerIndex() - 4, (int) crc.getValue());
-        assertThatThrownBy(() -> Manifest.decode(newer))
-                .hasMessageContainingAll("unsupported format version 2", "newer format");
+        assertThatThrownBy(() -> ManifestChunk.decode(newer))
+                .hasMessageContainingAll("unsupported format version 3", "newer format");
     }
 
     private static void assertRejected(ByteBuf bytes) {
-        assertThatThrownBy(() -> Manifest.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> ManifestChunk.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
     }
 }

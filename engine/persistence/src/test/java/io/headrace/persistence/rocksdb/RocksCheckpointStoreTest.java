@@ -574,18 +574,19 @@ class RocksCheckpointStoreTest {
      * Crashes at each storage operation, both before and after it takes effect. The next owner must recover a
      * consistent state.
      */
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @Tag("long")
-    void recoversOldOrNewCheckpointAfterCrashAtAnyPoint() throws IOException {
-        int operations = runWithCrashAt(Integer.MAX_VALUE, false);
-        assertThat(operations).isGreaterThan(20);
+    void recoversOldOrNewCheckpointAfterCrashAtAnyPoint(boolean embeds) throws IOException {
+        int operations = runWithCrashAt(Integer.MAX_VALUE, false, embeds);
+        assertThat(operations).isGreaterThan(embeds ? 10 : 20);
         for (int last = 0; last < operations; last++) {
-            runWithCrashAt(last, false);
-            runWithCrashAt(last, true);
+            runWithCrashAt(last, false, embeds);
+            runWithCrashAt(last, true, embeds);
         }
     }
 
-    private int runWithCrashAt(int last, boolean lastTakesEffect) throws IOException {
+    private int runWithCrashAt(int last, boolean lastTakesEffect, boolean embeds) throws IOException {
         close();
         DatabaseDirectoryManager.delete(directory);
         Files.createDirectories(directory);
@@ -597,6 +598,7 @@ class RocksCheckpointStoreTest {
         crashing.crashAt(last, lastTakesEffect);
         String scenario = "crash at operation " + last + (lastTakesEffect ? ", applied" : ", not applied");
         try (TestCheckpointOwner first = new TestCheckpointOwner(local, crashing, 1)) {
+            first.store.setEmbeddingCondition(() -> embeds);
             first.restore(null);
             for (long frame = 10; frame <= 40; frame += 10) {
                 applyRandomUpdates(first, random, 100);

@@ -58,7 +58,7 @@ final class TestCheckpointOwner implements AutoCloseable {
 
     TestCheckpointOwner(RocksCheckpointStore store, long epoch) {
         this.store = store;
-        checkpoints = store.open("p-0", epoch, true, loop);
+        checkpoints = store.open("p-0", epoch, loop);
     }
 
     /** Waits for the result of an asynchronous call, rethrowing any failure. */
@@ -112,7 +112,7 @@ final class TestCheckpointOwner implements AutoCloseable {
     /** Starts restoring a checkpoint in {@code count} other partitions of the same store. */
     void restoreOthers(int count, Checkpoint checkpoint) {
         for (int i = 1; i <= count; i++) {
-            store.open("p-" + i, 1, true, loop).restore(checkpoint, Callback.of(ByteBuf::release, failure -> {}));
+            store.open("p-" + i, 1, loop).restore(checkpoint, Callback.of(ByteBuf::release, failure -> {}));
         }
     }
 

@@ -33,6 +33,7 @@ public final class ChunkGarbageCollector {
     private static final int MAX_IN_FLIGHT = 8;
     private static final int LIST_PAGE_SIZE = 500;
     private static final long INITIAL_LIST_INTERVAL_MILLIS = 60_000;
+    private static final int LIST_INTERVAL_FACTOR = 16;
     private static final long MAX_LIST_INTERVAL_MILLIS = 24 * 60 * 60_000;
 
     /** Maximum number of unused chunks queued per scan. */
@@ -208,7 +209,7 @@ public final class ChunkGarbageCollector {
         nextPageToken = page.next();
         if (nextPageToken == null) {
             nextListMillis = now + listIntervalMillis;
-            listIntervalMillis = Math.min(2 * listIntervalMillis, MAX_LIST_INTERVAL_MILLIS);
+            listIntervalMillis = Math.min(LIST_INTERVAL_FACTOR * listIntervalMillis, MAX_LIST_INTERVAL_MILLIS);
         }
     }
 }

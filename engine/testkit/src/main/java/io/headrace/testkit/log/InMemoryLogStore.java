@@ -120,7 +120,7 @@ public final class InMemoryLogStore implements LogStore, CheckpointStore {
     }
 
     @Override
-    public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
+    public PartitionCheckpoints open(String partition, long epoch, Loop loop) {
         return new Checkpoints(partition, loop);
     }
 

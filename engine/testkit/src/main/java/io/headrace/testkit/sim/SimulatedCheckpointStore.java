@@ -63,7 +63,7 @@ public final class SimulatedCheckpointStore implements CheckpointStore {
     }
 
     @Override
-    public PartitionCheckpoints open(String partition, long epoch, boolean withRows, Loop loop) {
+    public PartitionCheckpoints open(String partition, long epoch, Loop loop) {
         return new OwnerCheckpoints(partition, epoch, loop);
     }
 

@@ -212,8 +212,8 @@ public final class SimulatedPartition<C, R> {
                                         opened.done(log);
                                     },
                                     opened::failed)),
-                    (partition, epoch, withRows, onLoop) -> new VerifyingCheckpoints(
-                            checkpoints.open(partition, epoch, withRows, onLoop), SimulatedPartition.this),
+                    (partition, epoch, onLoop) -> new VerifyingCheckpoints(
+                            checkpoints.open(partition, epoch, onLoop), SimulatedPartition.this),
                     loop,
                     simulation.clock(),
                     simulation.random(),

@@ -37,7 +37,7 @@ final class SimulatedTier {
         boolean readableBeforeSeal = random.nextInt(3) != 0;
         // Without this draw, the fixed seeds would select other scenarios.
         boolean unused = merges && random.nextBoolean();
-        StorageTraits traits = new StorageTraits(readableBeforeSeal, 4, 1, merges, random.nextBoolean());
+        StorageTraits traits = new StorageTraits(readableBeforeSeal, 4, 1, merges, random.nextBoolean(), false);
         this.storage = new SimulatedChunkStorage(simulation, traits);
         this.options = new TierOptions(
                 1 + random.nextInt(4_000),

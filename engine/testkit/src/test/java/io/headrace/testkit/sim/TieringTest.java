@@ -538,7 +538,7 @@ class TieringTest {
     @CsvSource({"true, 4096, 0", "true, 4095, 1", "false, 4096, 1"})
     void mergesLargeChunksOnlyIfStorageCopiesData(boolean referencesLog, int chunkKib, int merges) {
         TierLimits limits = new TierLimits(8 << 20, 8 << 20, 32 << 20, 4, 4, 1_000, 2);
-        StorageTraits traits = new StorageTraits(true, 4, 1, true, referencesLog);
+        StorageTraits traits = new StorageTraits(true, 4, 1, true, referencesLog, false);
         tier = new SimulatedTier(simulation, new TierOptions(100_000, 50, 8 << 20, limits), traits);
         create("a");
         restart();

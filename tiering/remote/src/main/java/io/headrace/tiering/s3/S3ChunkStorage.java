@@ -13,7 +13,9 @@ import io.headrace.tiering.worker.OpenChunk;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,17 +32,22 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  */
 final class S3ChunkStorage extends BlockingChunkStorage {
     private static final Logger LOG = LoggerFactory.getLogger(S3ChunkStorage.class);
-    private static final StorageTraits TRAITS = new StorageTraits(false, 256, S3MultipartUpload.MIN_PART_BYTES, true);
+    private static final StorageTraits TRAITS =
+            new StorageTraits(false, 256, S3MultipartUpload.MIN_PART_BYTES, true, false, true);
 
     /** Objects up to this size are uploaded with a single request. */
     private static final int MAX_SINGLE_PUT_BYTES = 32 << 20;
 
     private static final int MAX_KEYS = 1_000;
+    private static final int MAX_RECENT_KEYS = 4_096;
 
     private final S3Connection connection;
     private final S3AsyncClient client;
     private final S3Location location;
     private final S3BucketClient requests;
+
+    /** The latest objects that were put, oldest first. Deleting these needs no lookup. Guarded by itself. */
+    private final Set<String> recentKeys = new LinkedHashSet<>();
 
     private S3ChunkStorage(S3Connection connection, S3Location location, StorageOptions options) {
         super(location.toString(), options);
@@ -70,6 +77,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
         requests.verifyConditionalWrites();
         if (bytes.readableBytes() <= MAX_SINGLE_PUT_BYTES) {
             requests.put(key(chunk), bytes);
+            addRecent(key(chunk));
             return;
         }
         S3MultipartUpload upload = new S3MultipartUpload(requests, key(chunk));
@@ -147,7 +155,7 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     @Override
     protected void delete(ChunkName chunk) throws IOException {
         String key = key(chunk);
-        if (requests.head(key) != null) {
+        if (removeRecent(key) || requests.head(key) != null) {
             requests.await(client.deleteObject(
                     request -> request.bucket(location.bucket()).key(key)));
             return;
@@ -215,6 +223,21 @@ final class S3ChunkStorage extends BlockingChunkStorage {
     @Override
     protected StorageException translateException(String operation, IOException cause) {
         return S3Errors.translate(operation, cause, location);
+    }
+
+    private void addRecent(String key) {
+        synchronized (recentKeys) {
+            recentKeys.add(key);
+            if (recentKeys.size() > MAX_RECENT_KEYS) {
+                recentKeys.remove(recentKeys.iterator().next());
+            }
+        }
+    }
+
+    private boolean removeRecent(String key) {
+        synchronized (recentKeys) {
+            return recentKeys.remove(key);
+        }
     }
 
     private String key(ChunkName chunk) {
