@@ -31,7 +31,7 @@ public final class StartException extends RuntimeException {
         if (isDiskFull(e)) {
             return new StartException(
                     "the disk of the data directory is full (" + e.getMessage()
-                            + "): free some space, or choose another directory with --data",
+                            + "): free some space or inodes, or choose another directory with --data",
                     e);
         }
         return new StartException("failed to start the server: " + e + "; run with --log-level debug for details", e);

@@ -91,6 +91,23 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
+    void limitInodes(int count) throws IOException {
+        if (!run("mount", "-o", "remount,nr_inodes=" + count, path.toString())) {
+            throw new IOException("cannot limit the inodes of " + path);
+        }
+    }
+
+    /** Uses up all free inodes with files in an existing directory. */
+    void fillInodes(Path directory) {
+        try {
+            while (true) {
+                Files.createTempFile(directory, "", "");
+            }
+        } catch (IOException full) {
+            // expected
+        }
+    }
+
     void makeReadOnly() throws IOException {
         if (!run("mount", "-o", "remount,ro", path.toString())) {
             throw new IOException("cannot make " + path + " read-only");

@@ -23,6 +23,7 @@ import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.Transition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Creates a stream: logs the stream and its first epoch, then creates its segments. The reply is sent once all steps have
@@ -57,12 +58,20 @@ final class StreamCreation implements Workflow {
     static boolean checkLimits(
             ScopeData scope, StreamName name, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         long limit = scope.configuration().maxStreams();
+        Optional<String> shortage = c.diskShortage();
         if (name.isUserStream() && limit > 0 && scope.userStreams >= limit) {
             c.fail(
                     replyTo,
                     StreamReply.Code.FAILED_PRECONDITION,
                     "cannot create stream " + name + ": its scope has reached the limit of " + limit
                             + " streams; delete streams or raise the limit");
+            return false;
+        } else if (name.isUserStream() && shortage.isPresent()) {
+            // Readers need mark streams and reader group streams.
+            c.fail(
+                    replyTo,
+                    StreamReply.Code.RESOURCE_EXHAUSTED,
+                    "cannot create stream " + name + ": " + shortage.get() + "; delete streams or enlarge the disk");
             return false;
         } else if (!c.quota().allowsCreation()) {
             // A stream is resident until its segments exist.

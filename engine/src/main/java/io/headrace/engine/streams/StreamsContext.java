@@ -9,7 +9,9 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Gives handlers access to the state during one turn, and provides the operations that modify it or produce output. */
 final class StreamsContext {
@@ -23,6 +25,7 @@ final class StreamsContext {
     private final HeapQuota quota;
     private final CheckScheduler checks;
     private final Set<Subject> released;
+    private final Supplier<Optional<String>> diskShortage;
 
     /** @param released collects the subjects whose work completes in this turn */
     StreamsContext(
@@ -32,7 +35,8 @@ final class StreamsContext {
             WaiterRegistry waiters,
             HeapQuota quota,
             CheckScheduler checks,
-            Set<Subject> released) {
+            Set<Subject> released,
+            Supplier<Optional<String>> diskShortage) {
         this.turn = turn;
         this.state = state;
         this.workflows = workflows;
@@ -40,6 +44,7 @@ final class StreamsContext {
         this.quota = quota;
         this.checks = checks;
         this.released = released;
+        this.diskShortage = diskShortage;
     }
 
     Turn<StreamCommand, StreamReply> turn() {
@@ -52,6 +57,11 @@ final class StreamsContext {
 
     long now() {
         return turn.now();
+    }
+
+    /** See {@link StreamsMachine#setDiskShortage}. */
+    Optional<String> diskShortage() {
+        return diskShortage.get();
     }
 
     HeapQuota quota() {

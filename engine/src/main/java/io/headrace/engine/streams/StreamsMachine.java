@@ -26,9 +26,11 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +69,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final NodeBudget.Share cacheShare;
     private final CheckScheduler checks;
     private BooleanSupplier pagingCondition = () -> true;
+    private Supplier<Optional<String>> diskShortage = Optional::empty;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
 
@@ -174,6 +177,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         pagingCondition = condition;
     }
 
+    /** Rejects new user streams while a supplier, which runs on the event loop, describes a lack of disk space. */
+    public void setDiskShortage(Supplier<Optional<String>> shortage) {
+        diskShortage = shortage;
+    }
+
     private void enablePagingIfAllowed(StreamsContext c) {
         if (!state.cache.isPaged() && pagingCondition.getAsBoolean()) {
             c.put(new Row.PagingRow());
@@ -198,7 +206,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     private StreamsContext context(Turn<StreamCommand, StreamReply> turn) {
-        return new StreamsContext(turn, state, workflows, waiters, quota, checks, released);
+        return new StreamsContext(turn, state, workflows, waiters, quota, checks, released, diskShortage);
     }
 
     private void registerCommands() {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.doctor;
 
+import io.headrace.platform.InodeErrors;
+import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,6 +52,15 @@ final class DirectoryChecks {
         try {
             file = Files.createTempFile(nearest, "headrace-doctor", ".tmp");
         } catch (IOException e) {
+            if (InodeErrors.isExhaustion(e, nearest)) {
+                findings.problem(
+                        "data directory", "the disk of " + nearest + " has no free inodes", InodeErrors.REMEDY);
+                return;
+            }
+            if (StartException.isDiskFull(e)) {
+                checkFreeSpace(0, findings);
+                return;
+            }
             findings.problem(
                     "data directory",
                     "cannot write to " + nearest,

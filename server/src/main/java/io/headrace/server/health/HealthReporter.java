@@ -145,10 +145,9 @@ public final class HealthReporter {
     }
 
     private static void addDiskProblems(LocalJournal journal, List<Problem> problems) {
-        if (journal.disk().isLow()) {
-            problems.add(
-                    new Problem(Problem.Kind.DISK_FAILING, "journal", "the disk is nearly full; writers are paused"));
-        }
+        journal.shortage()
+                .ifPresent(shortage -> problems.add(
+                        new Problem(Problem.Kind.DISK_FAILING, "journal", shortage + "; writers are paused")));
         if (journal.logs().pendingIoMillis() >= DISK_STALL_SECONDS * 1_000) {
             problems.add(new Problem(
                     Problem.Kind.DISK_FAILING,
@@ -165,7 +164,7 @@ public final class HealthReporter {
     public HealthServer.Report report() {
         Map<String, Object> states = new TreeMap<>();
         Map<String, Object> problems = new TreeMap<>();
-        boolean lowOnSpace = journal.map(local -> local.disk().isLow()).orElse(false);
+        boolean lowOnSpace = journal.flatMap(LocalJournal::shortage).isPresent();
         long stalledSeconds =
                 journal.map(local -> local.logs().pendingIoMillis() / 1_000).orElse(0L);
         boolean healthy = isOpen

@@ -37,7 +37,7 @@ public final class HealthServer {
             });
             JsonObject disk = details.getJsonObject("disk", new JsonObject());
             if (disk.getBoolean("writersWait", false)) {
-                problems.add("the disk is nearly full");
+                problems.add("the disk is nearly full or has no free inodes");
             }
             long stalledSeconds = disk.getLong("unansweredSeconds", 0L);
             if (stalledSeconds >= HealthReporter.DISK_STALL_SECONDS) {

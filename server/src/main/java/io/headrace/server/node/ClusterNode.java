@@ -204,7 +204,8 @@ public final class ClusterNode {
                 tier2,
                 all.segments,
                 all.streams,
-                startFormatUpgrader(self, registry, all.state, logs, checkpoints)::writableLevel);
+                startFormatUpgrader(self, registry, all.state, logs, checkpoints)::writableLevel,
+                storage.watchSpace(data, logs));
         NodeMetrics metrics = new NodeMetrics();
         CommandBus<?, ?> bus = startCommandBuses(vertx, self.node(), all, metrics);
         TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);

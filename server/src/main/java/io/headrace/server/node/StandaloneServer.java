@@ -9,6 +9,7 @@ import io.headrace.engine.segments.tier.TierStatus;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
+import io.headrace.persistence.disk.InodeReserve;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.server.Await;
@@ -94,10 +95,10 @@ public final class StandaloneServer {
                 "data directory",
                 DataDirectory.open(settings.get(Settings.DATA), PartitionCounts.NAME),
                 DataDirectory::close);
-        Server.loadCompression(data.path());
+
         Instant startTime = Instant.now();
         PartitionCounts counts = PartitionCounts.readOrCreate(data.path(), settings);
-        LocalJournal journal = started.add("journal", LocalJournal.open(data.path(), settings), LocalJournal::close);
+        LocalJournal journal = openJournal(data.path(), counts, settings, started);
         Path rows = data.path().resolve("rows");
         ChunkStorage chunks =
                 LocalClaims.openCheckpoints(data.path(), journal.logs().pacer(), started);
@@ -138,8 +139,8 @@ public final class StandaloneServer {
                 checkpoints,
                 PartitionMemory.options(settings, true),
                 settings.timing().clock());
-        NodePartitions partitions =
-                new NodePartitions(settings, opener, tier2, segments, streams, () -> FeatureLevel.LATEST);
+        NodePartitions partitions = new NodePartitions(
+                settings, opener, tier2, segments, streams, () -> FeatureLevel.LATEST, journal::shortage);
         partitions.segmentsNames().forEach(partitions::open);
         partitions.streamsNames().forEach(partitions::open);
 
@@ -149,7 +150,10 @@ public final class StandaloneServer {
         Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security, gatewayVertx);
         WireNode node = listeners.createWireNode(segments);
         disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
-        vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> node.setWritesPaused(tier2.shouldPauseWriters(disk::isLow)));
+        vertx.setPeriodic(
+                BACKPRESSURE_CHECK_MILLIS,
+                id -> node.setWritesPaused(
+                        tier2.shouldPauseWriters(() -> journal.shortage().isPresent())));
         int storePort = listeners.startStore(vertx, node, Server.eventLoops(settings));
         AdvertisedAddresses advertised = new AdvertisedAddresses(listenerConfig);
         Endpoint store = advertised.store(storePort);
@@ -211,6 +215,16 @@ public final class StandaloneServer {
                 security.readyFields());
         advertised.check(vertx);
         return addresses;
+    }
+
+    private static LocalJournal openJournal(
+            Path data, PartitionCounts counts, Settings settings, StartedComponents started) throws IOException {
+        InodeReserve inodes = started.add(
+                "inodes",
+                LocalJournal.reserveInodes(data, counts.segmentsPartitions() + counts.streamsPartitions()),
+                InodeReserve::close);
+        Server.loadCompression(data);
+        return started.add("journal", LocalJournal.open(data, settings, inodes), LocalJournal::close);
     }
 
     private static void onDiskSpaceChanged(WireNode node, boolean lowOnSpace, DiskSpaceMonitor disk) {

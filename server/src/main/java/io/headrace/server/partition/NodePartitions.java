@@ -28,6 +28,7 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -43,6 +44,7 @@ public final class NodePartitions {
     private final PartitionRouter<SegmentCommand, SegmentReply> segments;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
     private final Supplier<FeatureLevel> featureLevel;
+    private final Supplier<Optional<String>> diskShortage;
     private final SegmentMemoryLimits segmentMemory = PartitionMemory.segmentMemory();
     private final StreamsBudgets streamsHeap = PartitionMemory.streamsHeap();
 
@@ -52,6 +54,7 @@ public final class NodePartitions {
      * @param segments the partitions that store segments
      * @param streams the partitions that store scopes and streams
      * @param featureLevel supplies the level of the formats that may be written; must be thread-safe
+     * @param diskShortage supplies the reason why no streams may be created, if any; must be thread-safe
      */
     public NodePartitions(
             Settings settings,
@@ -59,13 +62,15 @@ public final class NodePartitions {
             LongTermStorage tier2,
             PartitionRouter<SegmentCommand, SegmentReply> segments,
             PartitionRouter<StreamCommand, StreamReply> streams,
-            Supplier<FeatureLevel> featureLevel) {
+            Supplier<FeatureLevel> featureLevel,
+            Supplier<Optional<String>> diskShortage) {
         this.settings = settings;
         this.opener = opener;
         this.tier2 = tier2;
         this.segments = segments;
         this.streams = streams;
         this.featureLevel = featureLevel;
+        this.diskShortage = diskShortage;
     }
 
     public static String segmentsName(int index) {
@@ -216,6 +221,7 @@ public final class NodePartitions {
                 (command, replyTo) -> loop.execute(() -> segments.submit(command.segment(), command, replyTo)),
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);
+        machine.setDiskShortage(diskShortage);
         machine.setHistoryExpiryCondition(() -> featureLevel.get().supports(FeatureLevel.HISTORY_EXPIRY));
         machine.setPagingCondition(() -> featureLevel.get().supports(FeatureLevel.MANY_STREAMS));
         return machine;

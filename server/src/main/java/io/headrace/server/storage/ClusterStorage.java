@@ -6,6 +6,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
+import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
@@ -21,10 +22,12 @@ import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -161,6 +164,20 @@ public final class ClusterStorage {
                 // Losing this session is harmless, and a short timeout limits how long logs wait for an unresponsive
                 // server.
                 .withSessionTimeout(sessionMillis);
+    }
+
+    /** Returns a thread-safe supplier that tells which disks are nearly full: those of the log, or this node's, which holds the rows. */
+    public Supplier<Optional<String>> watchSpace(Path data, BookKeeperLogStore logs) throws IOException {
+        DiskSpaceMonitor disk = started.add(
+                "disk monitor",
+                DiskSpaceMonitor.start(Files.getFileStore(data), LocalJournal.RESERVE_BYTES),
+                DiskSpaceMonitor::close);
+        return () -> {
+            if (logs.space().isLowOnSpace()) {
+                return Optional.of("the bookies are nearly full");
+            }
+            return disk.isLow() ? Optional.of("the disk of its controller node is nearly full") : Optional.empty();
+        };
     }
 
     /** Opens the checkpoint store in long-term storage, where a partition's next owner can read it. */

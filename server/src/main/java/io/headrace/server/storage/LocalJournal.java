@@ -2,24 +2,29 @@
 package io.headrace.server.storage;
 
 import io.headrace.persistence.disk.DiskSpaceMonitor;
+import io.headrace.persistence.disk.InodeReserve;
 import io.headrace.persistence.journal.CorruptJournalException;
 import io.headrace.persistence.journal.JournalLogStore;
 import io.headrace.persistence.journal.JournalLogStore.SpaceStatus;
 import io.headrace.persistence.journal.JournalOptions;
 import io.headrace.platform.AtomicFileWriter;
+import io.headrace.platform.InodeErrors;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.StorageOptions;
+import io.headrace.tiering.claim.GuardedStorage;
 import io.headrace.tiering.retained.RetainedFileOptions;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +33,12 @@ import org.slf4j.LoggerFactory;
  *
  * @param logs the logs of all partitions
  * @param disk monitors the free disk space
+ * @param inodes monitors the free inodes
  * @param store the file system of the journal
  * @param budgetBytes the target size of the journal
  */
-public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStore store, long budgetBytes)
+public record LocalJournal(
+        JournalLogStore logs, DiskSpaceMonitor disk, InodeReserve inodes, FileStore store, long budgetBytes)
         implements AutoCloseable {
     /** The checkpoint directory, a sibling of the journal directory. It is created after the journal. */
     public static final String CHECKPOINTS = "chunks";
@@ -40,7 +47,7 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
     private static final long MIB = 1L << 20;
 
     /** Space reserved on large disks for deletions and truncations. */
-    private static final long RESERVE_BYTES = 128 * MIB;
+    static final long RESERVE_BYTES = 128 * MIB;
 
     /** Space required for startup plus a few deletions. */
     private static final long MIN_STARTUP_BYTES = 16 * MIB;
@@ -68,13 +75,26 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
     /** Limits the liveness table of retained files to a sixteenth of the heap. */
     private static final int HEAP_DIVISOR = 16;
 
+    /** The files that a partition creates to open its database or to take a checkpoint. */
+    private static final int FILES_PER_PARTITION = 12;
+
+    /** Covers journal files, claim tokens and native libraries. */
+    private static final int FILES_PER_SERVER = 32;
+
+    private static final String NO_INODES = "the disk has no free inodes";
+
+    /** Opens the reserve of a data directory, which must precede the creation of any other file. Blocks. */
+    public static InodeReserve reserveInodes(Path data, int partitions) {
+        return InodeReserve.start(data.resolve("spare-inodes"), FILES_PER_SERVER + FILES_PER_PARTITION * partitions);
+    }
+
     /**
      * Opens or creates the journal. Blocks while reading it.
      *
      * @param data a data directory locked by this process
      * @throws StartException if the disk is full, or the journal is missing or corrupt
      */
-    public static LocalJournal open(Path data, Settings settings) throws IOException {
+    public static LocalJournal open(Path data, Settings settings, InodeReserve inodes) throws IOException {
         Path directory = data.resolve("journal");
         if (!JournalLogStore.exists(directory)) {
             if (Files.exists(data.resolve(CHECKPOINTS))) {
@@ -97,7 +117,16 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
                     "the disk of " + data + " is full (" + free / MIB + " MiB left, at least " + MIN_STARTUP_BYTES / MIB
                             + " MiB needed): free some space, or choose another directory with --data");
         }
-        return new LocalJournal(logs(options), DiskSpaceMonitor.start(store, RESERVE_BYTES), store, budgetBytes);
+        return new LocalJournal(
+                logs(options, inodes), DiskSpaceMonitor.start(store, RESERVE_BYTES), inodes, store, budgetBytes);
+    }
+
+    /** Returns what the disk lacks, if only operations that free space may write. Does not block. */
+    public Optional<String> shortage() {
+        if (inodes.isExhausted()) {
+            return Optional.of(NO_INODES);
+        }
+        return disk.isLow() ? Optional.of("the disk is nearly full") : Optional.empty();
     }
 
     /**
@@ -125,6 +154,9 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
      * @throws IOException if the disk is too full for that, because a failed journal write halts the server
      */
     void requireSpaceForErasure() throws IOException {
+        if (inodes.isExhausted()) {
+            throw new IOException(NO_INODES + "; " + InodeErrors.REMEDY);
+        }
         long free = store.getUsableSpace();
         if (free < COPY_RESERVE_BYTES) {
             throw new IOException("the disk is full (" + free / MIB + " MiB left); free about 100 MiB and retry");
@@ -149,8 +181,13 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
                 slackBytes,
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 () -> space(target, slackBytes));
-        return ChunkStorages.openShared(
+        ChunkStorages.Opened opened = ChunkStorages.openShared(
                 directory, storage, isSameDisk ? logs.pacer() : DiskPacer.NONE, logs.sharing(), options);
+        // The backlog would otherwise use up the released inodes.
+        Supplier<Optional<String>> shortage = () -> isSameDisk && inodes.isExhausted()
+                ? Optional.of(NO_INODES + "; " + InodeErrors.REMEDY)
+                : Optional.empty();
+        return new ChunkStorages.Opened(GuardedStorage.fullWhile(opened.storage(), shortage), opened.retained());
     }
 
     /** Space counts as short before writers are paused, so that cleaning can prevent the pause. */
@@ -164,9 +201,9 @@ public record LocalJournal(JournalLogStore logs, DiskSpaceMonitor disk, FileStor
         }
     }
 
-    private static JournalLogStore logs(JournalOptions options) throws IOException {
+    private static JournalLogStore logs(JournalOptions options, InodeReserve inodes) throws IOException {
         try {
-            return JournalLogStore.open(options, FatalErrorHandler::haltForRestart);
+            return JournalLogStore.open(options, FatalErrorHandler::haltForRestart, inodes::releaseOne);
         } catch (CorruptJournalException e) {
             throw new StartException(e.getMessage() + "; no data was modified", e);
         }

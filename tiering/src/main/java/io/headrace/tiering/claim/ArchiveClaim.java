@@ -141,7 +141,7 @@ public final class ArchiveClaim {
         boolean isOwn = chunk.startsWith(ownPrefix);
         boolean isAllowed =
                 switch (change) {
-                    case WRITE -> isOwn;
+                    case WRITE, SEAL -> isOwn;
                     case DELETE -> held && (isOwn || inherited.contains(chunk) || isEarlierPoint(chunk));
                 };
         return isAllowed ? Optional.empty() : Optional.of("this backup holds no claim on " + chunk);

@@ -14,6 +14,7 @@ import io.headrace.tiering.StorageTraits;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 public class GuardedStorage implements ChunkStorage {
     private final ChunkStorage storage;
     private final Policy policy;
+    private final StorageException.Kind rejectionKind;
 
     enum Change {
         WRITE,
+        SEAL,
         DELETE
     }
 
@@ -36,6 +39,11 @@ public class GuardedStorage implements ChunkStorage {
     }
 
     GuardedStorage(ChunkStorage storage, Policy policy) {
+        this(storage, policy, StorageException.Kind.REFUSED);
+    }
+
+    private GuardedStorage(ChunkStorage storage, Policy policy, StorageException.Kind rejectionKind) {
+        this.rejectionKind = rejectionKind;
         this.storage = storage;
         this.policy = policy;
     }
@@ -45,10 +53,19 @@ public class GuardedStorage implements ChunkStorage {
         return new GuardedStorage(storage, (change, chunk) -> Optional.of("the storage was opened read-only"));
     }
 
+    /** Returns a view that rejects new chunks with FULL while there is a shortage. Claim tokens replace each other, so they are exempt. */
+    public static ChunkStorage fullWhile(ChunkStorage storage, Supplier<Optional<String>> shortage) {
+        return new GuardedStorage(
+                storage,
+                (change, chunk) -> change == Change.WRITE && !chunk.startsWith(ClaimToken.ROOT)
+                        ? shortage.get()
+                        : Optional.empty(),
+                StorageException.Kind.FULL);
+    }
+
     private boolean permitsChange(Change change, String chunk, CallbackExecutor executor, Callback<?> callback) {
         Optional<String> reason = policy.rejection(change, chunk);
-        reason.ifPresent(text ->
-                executor.execute(() -> callback.failed(new StorageException(StorageException.Kind.REFUSED, text))));
+        reason.ifPresent(text -> executor.execute(() -> callback.failed(new StorageException(rejectionKind, text))));
         return reason.isEmpty();
     }
 
@@ -96,7 +113,7 @@ public class GuardedStorage implements ChunkStorage {
 
     @Override
     public void seal(String chunk, CallbackExecutor executor, Callback<Long> callback) {
-        if (permitsChange(Change.WRITE, chunk, executor, callback)) {
+        if (permitsChange(Change.SEAL, chunk, executor, callback)) {
             storage.seal(chunk, executor, callback);
         }
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.file;
 
+import io.headrace.platform.InodeErrors;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.io.IOException;
@@ -18,6 +19,12 @@ final class FileErrors {
     private FileErrors() {}
 
     static StorageException translate(String operation, IOException e, Path root) {
+        if (InodeErrors.isExhaustion(e, root)) {
+            return new StorageException(
+                    Kind.FULL,
+                    operation + " failed: the disk of " + root + " has no free inodes; " + InodeErrors.REMEDY,
+                    e);
+        }
         if (isFull(e, root)) {
             return new StorageException(
                     Kind.FULL,

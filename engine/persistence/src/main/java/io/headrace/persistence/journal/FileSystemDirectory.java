@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.journal;
 
+import io.headrace.platform.InodeErrors;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.HardLinks;
 import java.io.IOException;
@@ -13,20 +14,23 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** A {@link JournalDirectory} backed by the local file system. */
 final class FileSystemDirectory implements JournalDirectory {
     private final Path path;
     private final DiskPacer pacer;
+    private final BooleanSupplier freeInode;
 
     /** Creates the directory if it does not exist. */
     FileSystemDirectory(Path path) throws IOException {
-        this(path, DiskPacer.NONE);
+        this(path, DiskPacer.NONE, () -> false);
     }
 
-    FileSystemDirectory(Path path, DiskPacer pacer) throws IOException {
+    FileSystemDirectory(Path path, DiskPacer pacer, BooleanSupplier freeInode) throws IOException {
         this.pacer = pacer;
+        this.freeInode = freeInode;
         this.path = Files.createDirectories(path);
     }
 
@@ -43,8 +47,19 @@ final class FileSystemDirectory implements JournalDirectory {
 
     @Override
     public JournalChannel open(String name) throws IOException {
-        return new Channel(FileChannel.open(
-                path.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
+        while (true) {
+            try {
+                return new Channel(FileChannel.open(
+                        path.resolve(name),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.READ,
+                        StandardOpenOption.WRITE));
+            } catch (IOException e) {
+                if (!InodeErrors.isExhaustion(e, path) || !freeInode.getAsBoolean()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     @Override

@@ -108,8 +108,22 @@ public final class JournalLogStore implements LogStore, AutoCloseable {
      * @throws IOException if the directory cannot be read or written
      */
     public static JournalLogStore open(JournalOptions options, Consumer<String> onFailure) throws IOException {
+        return open(options, onFailure, () -> false);
+    }
+
+    /**
+     * Like {@link #open(JournalOptions, Consumer)}, with a reserve of inodes.
+     *
+     * @param freeInode called on any thread if a new file lacks an inode; returns whether it has freed one
+     */
+    public static JournalLogStore open(JournalOptions options, Consumer<String> onFailure, BooleanSupplier freeInode)
+            throws IOException {
         JournalPressure pressure = new JournalPressure();
-        return open(new FileSystemDirectory(options.directory(), pressure.pacer()), options, pressure, onFailure);
+        return open(
+                new FileSystemDirectory(options.directory(), pressure.pacer(), freeInode),
+                options,
+                pressure,
+                onFailure);
     }
 
     static JournalLogStore open(JournalDirectory directory, JournalOptions options, Consumer<String> onFailure)

@@ -11,6 +11,7 @@ import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
 import org.apache.hadoop.fs.FileAlreadyExistsException;
 import org.apache.hadoop.hdfs.protocol.AlreadyBeingCreatedException;
 import org.apache.hadoop.hdfs.protocol.DSQuotaExceededException;
+import org.apache.hadoop.hdfs.protocol.NSQuotaExceededException;
 import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
 import org.apache.hadoop.security.KerberosAuthException;
@@ -34,6 +35,20 @@ final class HdfsErrors {
                     operation + " failed: the space quota of " + storage + " is exhausted (" + firstLine(e)
                             + "). Each open chunk reserves a whole block per replica; raise the quota, lower block-mib"
                             + " in the HDFS address, or delete data if `hdfs dfs -du` shows that it fills the quota",
+                    e);
+        }
+        if (findCause(e, NSQuotaExceededException.class) != null) {
+            return new StorageException(
+                    Kind.FULL,
+                    operation + " failed: the name quota of " + storage + " is exhausted (" + firstLine(e)
+                            + "); raise it with `hdfs dfsadmin -setQuota`, or delete streams",
+                    e);
+        }
+        if (isRemoteException(e, "MaxDirectoryItemsExceededException")) {
+            return new StorageException(
+                    Kind.FULL,
+                    operation + " failed: a directory in " + storage + " has too many files (" + firstLine(e)
+                            + "); raise dfs.namenode.fs-limits.max-directory-items, or delete streams",
                     e);
         }
         if (isFull(e)) {
