@@ -10,6 +10,7 @@ import io.headrace.server.Server;
 import io.headrace.server.StoredText;
 import io.headrace.server.launch.Main;
 import io.headrace.server.ports.ServerAddresses;
+import io.headrace.server.settings.ServerTiming;
 import io.headrace.server.settings.Settings;
 import io.headrace.testkit.process.ClusterSpec;
 import java.io.ByteArrayInputStream;
@@ -20,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +53,7 @@ final class InProcessCluster implements AutoCloseable {
     private final ClusterSpec spec;
     private final List<Server<ServerAddresses>> nodes = new ArrayList<>();
     private @Nullable TestEnsemble ensemble;
+    private ServerTiming timing = ServerTiming.DEFAULT;
 
     /** The result of a command. {@code output} combines standard output and standard error. */
     record Result(int exitCode, String output) {}
@@ -67,6 +70,11 @@ final class InProcessCluster implements AutoCloseable {
         ensemble = TestEnsemble.start(ensembleDirectory);
     }
 
+    /** Sets the clock of the nodes that start afterwards. */
+    void setClock(InstantSource clock) {
+        timing = timing.withClock(clock);
+    }
+
     String zooKeeper() {
         return Objects.requireNonNull(ensemble).connectString();
     }
@@ -78,7 +86,8 @@ final class InProcessCluster implements AutoCloseable {
         for (int i = 0; i < overrides.length; i += 2) {
             options.put(overrides[i], overrides[i + 1]);
         }
-        Server<ServerAddresses> node = ClusterNode.start(Settings.resolve(options, Map.of(), null));
+        Server<ServerAddresses> node =
+                ClusterNode.start(Settings.resolve(options, Map.of(), null).withTiming(timing));
         nodes.add(node);
         return node.addresses();
     }
