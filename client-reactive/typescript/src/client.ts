@@ -1,7 +1,9 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
+import { append, type AppendOptions } from './append.js'
 import { type ClientOptions, Connection } from './connection.js'
 import { type BatchHandler, type BatchOptions, Consumer, type ConsumerOptions, type Handler } from './consumer.js'
+import type { Publishable } from './events.js'
 import { GroupReader, type JoinOptions } from './group.js'
 import { Producer, type ProducerOptions } from './producer.js'
 import { type SubscribeOptions, Subscription } from './subscription.js'
@@ -49,6 +51,14 @@ export class HeadraceClient {
   /** Creates a producer for the stream `scope/stream`. Reuse it, because a socket is limited to 64 producer IDs. */
   producer(stream: string, options: ProducerOptions = {}): Producer {
     return new Producer(this.#connection, stream, { ...options })
+  }
+
+  /**
+   * Appends 1 to 1,000 events atomically if the one-segment stream `scope/stream` ends at the expected position. Resolves with
+   * the position after them, or rejects with a `PositionConflictError`. After status 0 or 503, they may have been stored.
+   */
+  append(stream: string, events: Publishable[], options: AppendOptions): Promise<string> {
+    return append(this.#connection, stream, events, options)
   }
 
   /** Drains all consumers. Then ends all iterations, rejects unacknowledged events and closes the socket. */

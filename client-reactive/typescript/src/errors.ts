@@ -14,6 +14,17 @@ export class HeadraceError extends Error {
   }
 }
 
+/** The stream does not end at the position that an append expected. None of its events were stored. */
+export class PositionConflictError extends HeadraceError {
+  /** @param position the end of the stream, as observed just after the conflict */
+  constructor(
+    message: string,
+    readonly position: string
+  ) {
+    super(409, message)
+  }
+}
+
 /** Returns whether repeating the request may succeed. */
 export const isTransient = (error: HeadraceError) => [408, 502, 503, 504].includes(error.status)
 

@@ -23,12 +23,12 @@ export interface ProducerOptions {
   maxMessageBytes?: number
 }
 
-const MAX_BATCH_EVENTS = 1000
+export const MAX_BATCH_EVENTS = 1000
 const MAX_BATCH_BYTES = 128 << 10
 const MAX_BATCHES_IN_FLIGHT = 8
 
 /** Space for the fields of a request other than its events. */
-const REQUEST_OVERHEAD = 2048
+export const REQUEST_OVERHEAD = 2048
 
 /** The server keeps the numbers of a random ID for 14 days. This leaves a week to resend its last batches. */
 const ID_RENEWAL_DAYS = 6
@@ -61,6 +61,8 @@ interface Batch {
   size: number
   /** The number of the first event. It is assigned on the first send, after which the batch does not change. */
   sequence?: number
+  /** Whether an earlier attempt may have stored the batch. */
+  isResent?: boolean
   response?: Message
 }
 
@@ -262,8 +264,7 @@ export class Producer {
       return
     }
     if (this.#isIdOlderThan(ID_RENEWAL_DAYS) && this.#batches[0]?.sequence === undefined) {
-      this.#id = EPHEMERAL_PREFIX + randomName()
-      this.#idCreatedAt = Date.now()
+      this.#renewId()
       this.#nextSequence = 1
     } else if (this.#isIdOlderThan(ID_EXPIRY_DAYS)) {
       this.#fail(
@@ -277,6 +278,7 @@ export class Producer {
         return // a new ID must wait for the batches of this one, to keep their order
       }
       this.#inFlight++
+      batch.isResent = batch.sequence !== undefined
       if (batch.sequence === undefined) {
         batch.sequence = this.#nextSequence
         this.#nextSequence += batch.events.length
@@ -292,6 +294,11 @@ export class Producer {
       })
       this.connection.send(`${fields.slice(0, -1)},"events":[${batch.events.join(',')}]}`)
     }
+  }
+
+  #renewId(): void {
+    this.#id = EPHEMERAL_PREFIX + randomName()
+    this.#idCreatedAt = Date.now()
   }
 
   #isIdOlderThan(days: number): boolean {
@@ -325,7 +332,12 @@ export class Producer {
     while (this.#inFlight > 0 && this.#batches[0].response) {
       const { response, size, stored } = this.#batches[0]
       if (response.op === 'error') {
-        this.#recover(errorOf(response))
+        const isStreamDeleted = response.status === 404 || response.last === 0
+        if (isStreamDeleted && this.options.id === undefined && !this.#batches.some(batch => batch.isResent)) {
+          this.#restartSequence()
+        } else {
+          this.#recover(errorOf(response))
+        }
         return
       }
       this.#batches.shift()
@@ -333,6 +345,14 @@ export class Producer {
       this.#pendingBytes -= size
       stored.resolve()
     }
+  }
+
+  /** Sequence numbers end with their stream. Claiming a new ID recreates the stream if its scope allows that, or else fails. */
+  #restartSequence(): void {
+    this.#renewId()
+    this.#nextSequence = undefined
+    this.#batches.forEach(batch => (batch.sequence = undefined))
+    this.connection.recover(this.#channel, new HeadraceError(503, `stream ${this.stream} was deleted`))
   }
 
   #recover(error: HeadraceError): void {

@@ -182,3 +182,28 @@ test('resends under a fixed ID after any time', async t => {
   suspend(100)
   assert.deepEqual(ranges(await accept()), [[8, 1]])
 })
+
+for (const error of [{ status: 404 }, { status: 409, last: 0 }]) {
+  test(`starts a new sequence if status ${error.status} shows that the stream was deleted`, async t => {
+    const { producer, socket, until } = await started(t, {}, 7)
+    const previousId = producer.id
+    const stored = producer.publish('a')
+    await settle()
+    socket.reply('error', error)
+    await until(() => socket.last.op === 'producer')
+    socket.reply('producer', { last: 0 })
+    assert.equal(socket.last.sequence, 1)
+    assert.notEqual(socket.last.producer, previousId)
+    socket.reply('published')
+    await stored
+  })
+}
+
+test('fails if a deleted stream may have stored a batch', async t => {
+  const { producer, socket, accept } = await started(t, {}, 7)
+  const stored = producer.publish('a')
+  await settle()
+  socket.drop()
+  ;(await accept()).reply('error', { status: 404 })
+  await assert.rejects(stored, { status: 404 })
+})

@@ -11,6 +11,9 @@ const KINDS = { stream: 'stream', group: 'reader group', table: 'table' }
 const DEBOUNCE_MILLIS = 80
 const MAX_SHOWN = 12
 
+export const SEARCH_STOPPED =
+  'The search stopped early because there are many names. Type prefix:TEXT to find names by their start.'
+
 const isTyping = element => element.matches?.('input, textarea, select, [contenteditable]')
 
 /** Ranks prefix matches first, then shorter names. */
@@ -127,6 +130,7 @@ export function Finder() {
         </ul>
         <p class="quiet" role="status">
           {response.error?.message ??
+            (response.isComplete === false && found.length < MAX_SHOWN ? SEARCH_STOPPED : undefined) ??
             (response.text !== undefined && found.length === 0 ? 'No results.' : '↑ ↓ to select, Enter to open')}
         </p>
       </dialog>

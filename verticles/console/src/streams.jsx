@@ -5,6 +5,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { choose, go } from './address.js'
 import { usePolling } from './polling.js'
+import { SEARCH_STOPPED } from './finder.jsx'
 import { GettingStarted } from './overview.jsx'
 import { Commands, Field, Form, Link, Collapsible, Title, useInViewport, Loader } from './components.jsx'
 import { SettingsFields, asOptions, settingsOf } from './policy.jsx'
@@ -224,7 +225,9 @@ export function Streams({ scope, query }) {
       />
       <Loader result={result}>
         {({ found, isComplete }) =>
-          found.length === 0 ? (
+          found.length === 0 && !isComplete ? (
+            <p role="status">{SEARCH_STOPPED}</p>
+          ) : found.length === 0 ? (
             text || scope ? (
               <p role="status">No matching streams{scope && <> in {scope}</>}.</p>
             ) : (
@@ -265,8 +268,10 @@ export function Streams({ scope, query }) {
               <p class="quiet" role="status">
                 {isComplete
                   ? plural(found.length, 'stream')
-                  : `Showing the first ${found.length}. Search by name to narrow the results. `}
-                {!isComplete && limit < MAX_RESULTS && (
+                  : found.length < limit
+                    ? SEARCH_STOPPED
+                    : `Showing the first ${found.length}. Search by name to narrow the results. `}
+                {!isComplete && found.length === limit && limit < MAX_RESULTS && (
                   <button type="button" class="plain" onClick={() => setLimit(MAX_RESULTS)}>
                     Show up to {MAX_RESULTS}
                   </button>

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.admin.ScopeDescription;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.Page;
 import io.headrace.client.internal.SegmentOperations;
@@ -9,6 +10,7 @@ import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.control.TransactionCalls;
 import io.headrace.client.spi.Successor;
+import io.headrace.codecs.name.NameRange;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.reactivex.rxjava3.core.Completable;
@@ -59,6 +61,20 @@ public final class Administration {
         return resources.loop().single(() -> scopes.exists(scope));
     }
 
+    /**
+     * Replaces a scope's settings. Existing streams keep their configuration. Fails with {@link NotFoundException} if the scope
+     * does not exist, with {@link RejectedException} if the settings are inconsistent or the server is Pravega or Headrace
+     * 0.3.0, or with {@link ConflictException} while a cluster is being upgraded from that version.
+     */
+    public Completable configureScope(String scope, ScopeConfiguration settings) {
+        return resources.loop().completable(() -> scopes.configure(scope, settings));
+    }
+
+    /** Emits a scope's settings and its number of streams. Can fail as {@link #configureScope} does. */
+    public Single<ScopeDescription> describeScope(String scope) {
+        return resources.loop().single(() -> scopes.describe(scope));
+    }
+
     /** Lists the names of all scopes, including system scopes. */
     public Flowable<String> scopes() {
         return Page.all(resources.loop(), "", scopes::list);
@@ -86,6 +102,17 @@ public final class Administration {
      */
     public Flowable<StreamName> streams(String scope) {
         return Page.all(resources.loop(), "", from -> scopes.streams(scope, from));
+    }
+
+    /**
+     * Lists the streams whose names start with a case-sensitive prefix, which may be empty. Internal streams are listed only if
+     * the prefix starts with an underscore. Fails with {@link NotFoundException} if the scope does not exist. With Pravega and
+     * Headrace 0.3.0, this fetches all names in the scope.
+     */
+    public Flowable<StreamName> streamsWithPrefix(String scope, String prefix) {
+        NameRange range = NameRange.of(prefix);
+        return Page.all(resources.loop(), "", from -> scopes.streamsWithPrefix(scope, prefix, from))
+                .filter(stream -> range.contains(stream.name()));
     }
 
     /** Lists the streams in a scope that have the given tag. */
@@ -132,6 +159,15 @@ public final class Administration {
      */
     public Single<Boolean> createStream(StreamName stream, StreamConfiguration settings) {
         return resources.loop().single(() -> streams.create(stream, settings));
+    }
+
+    /**
+     * Creates a stream as its first write would, unless it exists. Writers call this themselves. Fails with
+     * {@link NotFoundException} unless the scope has {@link ScopeConfiguration#createOnAppend}, or with
+     * {@link RejectedException} if a permission, a quota or the scope's limit prevents the creation.
+     */
+    public Completable createStreamOnAppend(StreamName stream) {
+        return resources.loop().completable(() -> streams.createOnAppend(stream));
     }
 
     /** Emits true if the stream exists. */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Indicates that an operation conflicts with the current state, for example because a condition is not met. The
  * operation had no effect.
  */
-public final class ConflictException extends HeadraceException {
+public sealed class ConflictException extends HeadraceException permits PositionConflictException {
     private static final long serialVersionUID = 1L;
 
     public ConflictException(String message) {

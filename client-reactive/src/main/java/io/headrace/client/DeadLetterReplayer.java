@@ -118,7 +118,8 @@ final class DeadLetterReplayer {
             return Single.just(known);
         }
         // Only one event is in flight, whatever its size.
-        WriterOptions writing = WriterOptions.defaults().withMaxBytesInFlight(Integer.MAX_VALUE);
+        WriterOptions writing =
+                WriterOptions.defaults().withMaxBytesInFlight(Integer.MAX_VALUE).withCreator(StreamCreator.NEVER);
         return new Administration(resources)
                 .configuration(stream)
                 .flatMap(settings -> exposedGroups(stream, settings.format())

@@ -2,6 +2,7 @@
 package io.headrace.client;
 
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.revision.ConditionalEventWriter;
 import io.headrace.client.internal.write.BatchWrite;
 import io.headrace.client.internal.write.PendingEvent;
 import io.headrace.client.internal.write.SingleWrite;
@@ -12,8 +13,10 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
@@ -29,6 +32,10 @@ import org.reactivestreams.Publisher;
  * <p>Writes fail with {@link NotFoundException} if the stream does not exist, or with {@link SealedException} if it is
  * sealed. After an error that is not {@linkplain HeadraceException#isRetryable retryable}, all further writes fail with
  * that error.
+ *
+ * <p>In a scope with {@link ScopeConfiguration#createOnAppend}, a write or a new transaction creates a missing stream, and the
+ * writer continues in a recreated stream of the same format. If a permission or limit prevents the creation, writes fail
+ * with {@link RejectedException}.
  *
  * <p><b>Outages.</b> If an event is not durable within {@link WriterOptions#deadline}, all pending writes fail with
  * {@link UnavailableException}, and the writer remains usable:
@@ -50,6 +57,7 @@ public final class EventWriter<T> {
     private final StreamName stream;
     private final WriterOptions options;
     private final StreamWriter writer;
+    private final ConditionalEventWriter conditional;
     private final Serializer<T> serializer;
 
     EventWriter(LoopResources resources, StreamName stream, Serializer<T> serializer, WriterOptions options) {
@@ -57,6 +65,7 @@ public final class EventWriter<T> {
         this.stream = stream;
         this.options = options;
         this.writer = new StreamWriter(resources, stream, options);
+        this.conditional = new ConditionalEventWriter(resources, stream, options);
         this.serializer = serializer;
     }
 
@@ -95,6 +104,43 @@ public final class EventWriter<T> {
     }
 
     /**
+     * Writes records atomically if a one-segment stream ends at the expected position, and emits the position after them.
+     * Fails with {@link PositionConflictException} if it ends elsewhere or was recreated, and with {@link RejectedException} if
+     * it has several segments. This method never creates the stream, and its failures do not affect other writes.
+     *
+     * <p>A lost connection causes neither a duplicate nor a false conflict. After {@link ClientOptions#deadline}, the write
+     * fails with {@link UnavailableException} and may have been stored; read from {@code expected} to find out.
+     *
+     * <p>Conditional writes run one at a time, and up to 1,000 can wait. They are not traced, and are not ordered with
+     * unconditional writes that are still in flight.
+     *
+     * @param expected the result of an earlier conditional write or of {@link Administration#tail}, or a reader's position
+     * @param records at least one record, and at most 8 MiB including metadata and 8 bytes per record
+     */
+    public Single<StreamCut> writeAt(StreamCut expected, List<StreamRecord<T>> records) {
+        return writeConditionally(Objects.requireNonNull(expected, "expected"), records);
+    }
+
+    /**
+     * Like {@link #writeAt}, but expects a new stream: one that has never been written to or scaled. Creates the stream if it is
+     * missing and its scope has {@link ScopeConfiguration#createOnAppend}.
+     */
+    public Single<StreamCut> writeFirst(List<StreamRecord<T>> records) {
+        return writeConditionally(null, records);
+    }
+
+    private Single<StreamCut> writeConditionally(@Nullable StreamCut expected, List<StreamRecord<T>> records) {
+        List<StreamRecord<T>> batch = List.copyOf(records);
+        return resources
+                .loop()
+                .single(
+                        () -> batch.stream()
+                                .map(record -> PendingEvent.serialize(record, serializer))
+                                .toList(),
+                        serialized -> conditional.write(expected, serialized));
+    }
+
+    /**
      * Writes all records from a publisher; see {@link #writeAll(Publisher, Function)}. If a record is rejected, none of the
      * subsequent ones are written.
      */
@@ -118,11 +164,16 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Returns how many of this writer's events have become durable, excluding those in transactions. After a failure this is
-     * a lower bound, and the durable events are not necessarily the first ones.
+     * Returns how many of this writer's events have become durable, excluding transactions and conditional writes.
+     * After a failure this is a lower bound, and the durable events are not necessarily the first ones.
      */
     public long durableCount() {
         return writer.durableCount();
+    }
+
+    /** Returns the number of segments that unconditional writes are routed to, or 0 before the first. Each takes some memory. */
+    public int segmentCount() {
+        return writer.segmentCount();
     }
 
     /** Begins a transaction: readers see all of its events or none. */
@@ -182,10 +233,11 @@ public final class EventWriter<T> {
     }
 
     /**
-     * Closes the writer. Completes when all previous events are durable, or fails if any of them failed. Subsequent
+     * Closes the writer. Completes when all previous events are durable, or fails if an unconditional write failed. Subsequent
      * writes fail with {@link ClosedException}.
      */
     public Completable close() {
-        return writer.close();
+        return Completable.mergeArrayDelayError(
+                resources.loop().completable(conditional::close).onErrorComplete(), writer.close());
     }
 }

@@ -26,7 +26,8 @@ import java.util.List;
  * Thread-safe; the write order is the subscription order.
  *
  * <p>If the stream is deleted, writes fail with {@link NotFoundException}, even for events that were already stored. If
- * the stream is recreated, a new writer starts at 1.
+ * the stream is recreated, a new writer starts at 1. In a scope with {@link ScopeConfiguration#createOnAppend}, a
+ * new writer's first call creates a missing stream. This includes {@link #last}, which stores the writer's claim.
  */
 public final class NumberedWriter<T> {
     /** The maximum sequence number. Integers up to this value are represented exactly by all JSON implementations. */

@@ -64,7 +64,7 @@ public final class ReaderGroups {
         return Flowable.defer(() -> {
             LoopResources loopResources = resources.get();
             ScopeCalls calls = new ScopeCalls(loopResources.controller());
-            return Page.all(loopResources.loop(), "", from -> calls.streams(scope, from))
+            return Page.all(loopResources.loop(), "", from -> calls.streamsWithPrefix(scope, PREFIX, from))
                     .map(StreamName::name)
                     .filter(Names::isReaderGroupStream)
                     .map(stream -> stream.substring(PREFIX.length()));

@@ -4,7 +4,9 @@ package io.headrace.client;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.codecs.name.Names;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Immutable options for an {@link EventWriter}, {@link NumberedWriter} or {@link ByteStreamWriter}.
@@ -21,9 +23,15 @@ public final class WriterOptions {
     private final Duration deadline;
     private final Duration lease;
     private final boolean stopOnFailure;
+    private final @Nullable StreamCreator creator;
 
     private WriterOptions(
-            String name, long maxBytesInFlight, Duration deadline, Duration lease, boolean stopOnFailure) {
+            String name,
+            long maxBytesInFlight,
+            Duration deadline,
+            Duration lease,
+            boolean stopOnFailure,
+            @Nullable StreamCreator creator) {
         if (!Names.isUserName(name)) {
             throw new IllegalArgumentException(ClientErrors.invalidNameMessage(name, "writer"));
         }
@@ -42,6 +50,7 @@ public final class WriterOptions {
         this.deadline = deadline;
         this.lease = lease;
         this.stopOnFailure = stopOnFailure;
+        this.creator = creator;
     }
 
     /**
@@ -85,37 +94,47 @@ public final class WriterOptions {
         return stopOnFailure;
     }
 
+    /** Returns what creates a missing stream, or empty if that is {@link Administration#createStreamOnAppend}. */
+    public Optional<StreamCreator> creator() {
+        return Optional.ofNullable(creator);
+    }
+
     /**
      * Returns the default options: a random name, a 16 MiB in-flight limit, a one-minute deadline and a two-minute
      * lease.
      */
     public static WriterOptions defaults() {
         return new WriterOptions(
-                UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2), false);
+                UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2), false, null);
     }
 
     /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */
     public WriterOptions withName(String newName) {
-        return new WriterOptions(newName, maxBytesInFlight, deadline, lease, stopOnFailure);
+        return new WriterOptions(newName, maxBytesInFlight, deadline, lease, stopOnFailure, creator);
     }
 
     /** Returns a copy with the given in-flight limit, which must be at least 1 byte. */
     public WriterOptions withMaxBytesInFlight(long bytes) {
-        return new WriterOptions(name, bytes, deadline, lease, stopOnFailure);
+        return new WriterOptions(name, bytes, deadline, lease, stopOnFailure, creator);
     }
 
     /** Returns a copy with the given write deadline, which must be at least 1 ms. */
     public WriterOptions withDeadline(Duration newDeadline) {
-        return new WriterOptions(name, maxBytesInFlight, newDeadline, lease, stopOnFailure);
+        return new WriterOptions(name, maxBytesInFlight, newDeadline, lease, stopOnFailure, creator);
     }
 
     /** Returns a copy with the given transaction lease, from 10 seconds to 30 days. */
     public WriterOptions withLease(Duration newLease) {
-        return new WriterOptions(name, maxBytesInFlight, deadline, newLease, stopOnFailure);
+        return new WriterOptions(name, maxBytesInFlight, deadline, newLease, stopOnFailure, creator);
     }
 
     /** Returns a copy that determines whether an {@link EventWriter} rejects all events after a failed one. */
     public WriterOptions withStopOnFailure(boolean stop) {
-        return new WriterOptions(name, maxBytesInFlight, deadline, lease, stop);
+        return new WriterOptions(name, maxBytesInFlight, deadline, lease, stop, creator);
+    }
+
+    /** Returns a copy with the given creator of missing streams. A {@link ByteStreamWriter} never creates its stream. */
+    public WriterOptions withCreator(StreamCreator newCreator) {
+        return new WriterOptions(name, maxBytesInFlight, deadline, lease, stopOnFailure, newCreator);
     }
 }

@@ -44,6 +44,16 @@ public final class ReadPositionFormat {
         };
     }
 
+    /** Parses a position or stream cut, but none of the forms that the server would have to resolve. */
+    static StreamCut parseExact(StreamName stream, String text) {
+        if (text.startsWith(POSITION)) {
+            return parsePosition(stream, text).toStreamCut(stream);
+        } else if (text.startsWith(CUT)) {
+            return parseCut(stream, text.substring(CUT.length()));
+        }
+        throw new IllegalArgumentException("\"" + text + "\" does not start with " + POSITION + " or " + CUT);
+    }
+
     /** Creates the error for a well-formed position that does not match the stream's events. */
     public static IllegalArgumentException invalidPosition(String problem) {
         return new IllegalArgumentException(

@@ -56,6 +56,7 @@ import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
+import io.headrace.verticles.bus.StreamCommandGate;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.ClusteredVertx;
@@ -473,6 +474,8 @@ public final class ClusterNode {
                 StreamReply.class,
                 number -> all.state.ownerOf(NodePartitions.streamsName(number)),
                 CommandBus.RetryOptions.IDEMPOTENT);
+        toStreams.setGate(command ->
+                StreamCommandGate.check(command, () -> all.state.view().featureLevel()));
         all.streams.setRemoteTransport(toStreams);
         toStreams.listen(nodeId, all.streams);
         metrics.addBus(toSegments);

@@ -252,6 +252,7 @@ public final class Listeners {
      */
     Routes gatewayRoutes(HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
         return router -> {
+            router.auth().enableCreateOnAppend(streams);
             DataApi.mount(router, gatewayVertx, client, gateway);
             AdminApi.mount(router, gatewayVertx, streams);
             ConsoleRoutes.mount(router);

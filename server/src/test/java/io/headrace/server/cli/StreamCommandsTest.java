@@ -383,4 +383,25 @@ final class StreamCommandsTest extends CommandTest {
             return socket.getLocalPort();
         }
     }
+
+    @Test
+    void updatesScopeSettingsAndListsByPrefix() {
+        String stream = createStream("a-1", 1);
+        ok("stream create " + scope + "/b");
+        ok("scope update " + scope + " --create-on-append --retention 7d --delete-empty-after 1h");
+        ok("scope update " + scope + " --max-streams 2");
+
+        assertThat(ok("scope describe " + scope + " -o json").jsonLines().get(0).getMap())
+                .containsEntry("streams", 2)
+                .containsEntry("createOnAppend", true)
+                .containsEntry("retention", "7 d");
+        assertThat(fails("stream create " + scope + "/c")).contains("limit of 2 streams");
+        assertThat(ok("stream list " + scope + " --prefix a").out()).isEqualTo("STREAM\n" + stream + "\n");
+        assertThat(ok("scope update " + scope + " --no-create-on-append -o json")
+                        .jsonLines()
+                        .get(0)
+                        .getMap())
+                .containsEntry("createOnAppend", false)
+                .containsEntry("maxStreams", 2);
+    }
 }

@@ -14,6 +14,7 @@ import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.Checkpoint;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
@@ -75,6 +76,7 @@ final class BridgeApi {
     private final Context context;
     private final ByteBudget budget;
     private final GatewayPublisher publisher;
+    private final StreamCreator creator;
     private final ProducerRegistry producers;
     private final SocketMembershipManager memberships;
     private final BridgeNotifier notifier;
@@ -85,7 +87,9 @@ final class BridgeApi {
         this.client = client;
         this.context = context;
         this.budget = new ByteBudget(PeerLimits.BYTES_IN_FLIGHT);
-        this.publisher = new GatewayPublisher(client, context, PeerLimits.BYTES_IN_FLIGHT);
+        this.publisher =
+                new GatewayPublisher(client, context, PeerLimits.BYTES_IN_FLIGHT, GatewayPublisher.cacheBytes(1));
+        this.creator = client.administration()::createStreamOnAppend;
         this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
         UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
         this.memberships = new SocketMembershipManager(client, context, new LargeEventFetcher(client, context, unsent));
@@ -180,7 +184,7 @@ final class BridgeApi {
             return appendNumbered(new ProducerRegistry.Name(stream, request.producer()), request.sequence(), events);
         }
         return publisher
-                .publishBatch(stream, events)
+                .publishBatch(stream, creator, events)
                 .map(results -> published(results.stream()
                         .map(result -> EventJson.putPointer(new JsonObject(), result))
                         .toList()));
@@ -188,7 +192,7 @@ final class BridgeApi {
 
     private Future<JsonObject> appendNumbered(
             ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
-        return producers.publishRequest(producer, first, events).map(written -> {
+        return producers.publishRequest(producer, creator, first, events).map(written -> {
             List<JsonObject> results = new ArrayList<>();
             for (WriteResult event : written) {
                 JsonObject result = JsonObject.of("sequence", first + results.size());
@@ -201,7 +205,7 @@ final class BridgeApi {
     private Future<JsonObject> lastSequence(JsonBody body) {
         SocketMessage request = SocketMessage.of(body.allowOnly(Set.of("stream", "producer")));
         return producers
-                .lastSequenceForRequest(new ProducerRegistry.Name(request.stream(), request.producer()))
+                .lastSequenceForRequest(new ProducerRegistry.Name(request.stream(), request.producer()), creator)
                 .map(last -> JsonObject.of("op", "producer", "last", last));
     }
 

@@ -31,6 +31,7 @@ public enum Operation {
     LIST_SCOPES(Target.SERVER, AccessRule.READ, "List scopes"),
     READ_SCOPE(Target.SCOPE, AccessRule.READ, "Look up a scope or list its contents"),
     CREATE_SCOPE(Target.SCOPE, AccessRule.UPDATE_ROOT, "Create a scope", "createScope"),
+    CONFIGURE_SCOPE(Target.SCOPE, AccessRule.UPDATE_ROOT, "Configure a scope", "configureScope"),
     DELETE_SCOPE(Target.SCOPE, AccessRule.UPDATE_ROOT, "Delete an empty scope", "deleteScope"),
     DELETE_SCOPE_RECURSIVE(
             Target.SCOPE, AccessRule.UPDATE_ROOT, "Delete a scope and its contents", "deleteScopeRecursive"),

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import io.headrace.security.AuditEvent.Origin;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.function.Supplier;
 
@@ -20,4 +21,7 @@ interface CallResponder<T> {
      * @param message a human-readable description, which the Pravega client includes in its exception
      */
     void fail(GrpcStatus status, String message);
+
+    /** Returns where the call came from, for the audit trail. */
+    Origin origin();
 }

@@ -34,6 +34,7 @@ import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.ListenerTls;
+import io.headrace.verticles.quota.AppendStreamCreator;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.quota.StreamQuota;
 import io.headrace.verticles.vertx.Channels;
@@ -226,6 +227,7 @@ public final class ControlVerticle extends VerticleBase {
                         .onSuccess(found -> responder.succeed(() -> ToProto.problems(found)))
                         .onFailure(
                                 cause -> responder.fail(GrpcStatus.UNAVAILABLE, String.valueOf(cause.getMessage())))));
+        procedures.add(StreamProcedures.createOnAppend(new AppendStreamCreator(streams, access, authorizer)));
         procedures.forEach(procedure -> register(grpc, procedure));
     }
 
@@ -469,6 +471,11 @@ public final class ControlVerticle extends VerticleBase {
             this.connection = connection;
             this.responses = ResponseQueue.of(connection);
             this.response = response;
+        }
+
+        @Override
+        public Origin origin() {
+            return origin;
         }
 
         /** Handles cancellation by the caller. Must be called on the call's context. */

@@ -4,6 +4,7 @@ package io.headrace.verticles.control;
 import io.headrace.codecs.control.MirrorLag;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,10 +39,17 @@ public final class MirrorLagTracker {
         for (MirrorLag lag : lags.getLagList()) {
             String name =
                     lag.getStreamInfo().getScope() + "/" + lag.getStreamInfo().getStream();
-            if (streams.size() < MAX_STREAMS || streams.containsKey(name)) {
-                streams.put(name, new Report(new Lag(name, lag.getMissingBytes(), lag.getBehindMillis() / 1e3), now));
-            }
+            streams.put(name, new Report(new Lag(name, lag.getMissingBytes(), lag.getBehindMillis() / 1e3), now));
         }
+        // Alerts depend on the streams that are furthest behind.
+        streams.values().stream()
+                .map(Report::lag)
+                .sorted(Comparator.comparingDouble(Lag::lagSeconds)
+                        .thenComparingLong(Lag::missingBytes)
+                        .reversed())
+                .skip(MAX_STREAMS)
+                .toList()
+                .forEach(lag -> streams.remove(lag.stream()));
         return MirrorLagsNoted.getDefaultInstance();
     }
 
@@ -49,7 +57,7 @@ public final class MirrorLagTracker {
         return now - report.nanos > REPORT_TTL_NANOS;
     }
 
-    /** Returns the lag of each mirrored stream, for up to 1,000 streams. */
+    /** Returns the lag of the 1,000 mirrored streams that are furthest behind. */
     public List<Lag> lags() {
         long now = System.nanoTime();
         return streams.values().stream()

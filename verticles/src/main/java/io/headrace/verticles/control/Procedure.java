@@ -2,6 +2,7 @@
 package io.headrace.verticles.control;
 
 import com.google.protobuf.Message;
+import io.headrace.codecs.name.NameRange;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
@@ -83,6 +84,7 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
      *
      * @param toCommand creates the command for the page after a continuation token
      * @param token extracts the continuation token from the request
+     * @param selection extracts the names to list from the request
      * @param resources maps a name to the resources that it reveals
      */
     static <Q extends Message, A extends Message> Procedure<Q, A> listing(
@@ -91,6 +93,7 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
             Q request,
             A response,
             Function<Q, String> token,
+            Function<Q, NameRange> selection,
             BiFunction<Q, String, StreamCommand> toCommand,
             BiFunction<Q, String, List<Resource>> resources,
             BiFunction<Q, StreamReply.NamePage, A> toResponse) {
@@ -101,12 +104,19 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
             }
 
             private void list(Q message, String pageToken, Principal caller, CallResponder<A> responder) {
+                NameRange range = selection.apply(message);
                 target.submit(
-                        toCommand.apply(message, pageToken), replyTo(StreamReply.NamePage.class, responder, page -> {
-                            StreamReply.NamePage visible =
-                                    filter(page, token.apply(message), item -> resources.apply(message, item).stream()
-                                            .allMatch(resource -> Authorizer.isVisible(caller, resource)));
-                            if (visible.names().isEmpty() && !page.names().isEmpty()) {
+                        toCommand.apply(message, range.seek(pageToken)),
+                        replyTo(StreamReply.NamePage.class, responder, page -> {
+                            StreamReply.NamePage visible = filter(
+                                    page,
+                                    token.apply(message),
+                                    item -> range.contains(item)
+                                            && resources.apply(message, item).stream()
+                                                    .allMatch(resource -> Authorizer.isVisible(caller, resource)));
+                            if (visible.names().isEmpty()
+                                    && !page.names().isEmpty()
+                                    && !range.endsBefore(page.token())) {
                                 list(message, page.token(), caller, responder);
                             } else {
                                 responder.succeed(() -> toResponse.apply(message, visible));

@@ -2,6 +2,7 @@
 package io.headrace.verticles.control;
 
 import static io.headrace.security.Operation.ADMINISTER;
+import static io.headrace.security.Operation.CONFIGURE_SCOPE;
 import static io.headrace.security.Operation.CONNECT;
 import static io.headrace.security.Operation.CREATE_GROUP;
 import static io.headrace.security.Operation.CREATE_SCOPE;
@@ -51,6 +52,7 @@ import io.headrace.codecs.control.ReaderGroupInfo;
 import io.headrace.codecs.control.RemoveWriterRequest;
 import io.headrace.codecs.control.ScaleRequest;
 import io.headrace.codecs.control.ScaleStatusRequest;
+import io.headrace.codecs.control.ScopeConfig;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.SegmentId;
@@ -81,6 +83,10 @@ final class ProcedureActions {
             entry("createScope", ScopeInfo.class, request -> CREATE_SCOPE.on(request.getScope())),
             entry("deleteScope", ScopeInfo.class, request -> DELETE_SCOPE.on(request.getScope())),
             entry("deleteScopeRecursive", ScopeInfo.class, request -> DELETE_SCOPE_RECURSIVE.on(request.getScope())),
+            entry("configureScope", ScopeConfig.class, request -> CONFIGURE_SCOPE.on(request.getScope())),
+            entry("describeScope", ScopeInfo.class, request -> READ_SCOPE.on(request.getScope())),
+            // AppendStreamCreator authorizes and audits the creation itself, if there is one.
+            entry("createStreamOnAppend", StreamInfo.class, request -> on(WRITE_STREAM, request)),
             entry("listScopes", ScopesRequest.class, request -> LIST_SCOPES.onServer()),
             entry("checkScopeExists", ScopeInfo.class, request -> READ_SCOPE.on(request.getScope())),
             entry(

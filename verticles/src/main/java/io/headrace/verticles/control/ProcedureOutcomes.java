@@ -16,6 +16,7 @@ import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorState;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ScaleResponse;
+import io.headrace.codecs.control.ScopeConfigured;
 import io.headrace.codecs.control.UpdateReaderGroupResponse;
 import io.headrace.codecs.control.UpdateStreamStatus;
 import java.util.Map;
@@ -45,6 +46,7 @@ final class ProcedureOutcomes {
             entry(DeleteKVTableStatus.class, response -> response.getStatus() == DeleteKVTableStatus.Status.SUCCESS),
             entry(ScaleResponse.class, response -> response.getStatus() == ScaleResponse.ScaleStreamStatus.STARTED),
             entry(MirrorSegmentResponse.class, MirrorSegmentResponse::getApplied),
+            entry(ScopeConfigured.class, response -> true),
             entry(MirrorState.class, response -> true));
 
     private ProcedureOutcomes() {}

@@ -6,12 +6,18 @@ import static io.headrace.verticles.control.Procedure.listing;
 
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.DeleteScopeStatus;
+import io.headrace.codecs.control.DescribeScopeResponse;
 import io.headrace.codecs.control.ExistsResponse;
+import io.headrace.codecs.control.ScopeConfig;
+import io.headrace.codecs.control.ScopeConfigured;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
+import io.headrace.codecs.name.NameRange;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
@@ -63,12 +69,29 @@ final class ScopeProcedures {
                                 .setScopeId(Objects.toString(reply.scopeId(), ""))
                                 .setDeleting(reply.deleting())
                                 .build()),
+                command(
+                        target,
+                        "configureScope",
+                        ScopeConfig.getDefaultInstance(),
+                        ScopeConfigured.getDefaultInstance(),
+                        ScopeProcedures::toCommand,
+                        StreamReply.Accepted.class,
+                        (request, reply) -> ScopeConfigured.getDefaultInstance()),
+                command(
+                        target,
+                        "describeScope",
+                        scope,
+                        DescribeScopeResponse.getDefaultInstance(),
+                        request -> new StreamCommand.DescribeScope(request.getScope()),
+                        StreamReply.ScopeDescription.class,
+                        ScopeProcedures::toDescription),
                 listing(
                         target,
                         "listStreamsInScope",
                         StreamsInScopeRequest.getDefaultInstance(),
                         StreamsInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
+                        request -> request.hasPrefix() ? NameRange.of(request.getPrefix()) : NameRange.ALL,
                         (request, token) -> new StreamCommand.ListStreams(
                                 request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, stream) -> revealedBy(request.getScope().getScope(), stream),
@@ -79,6 +102,7 @@ final class ScopeProcedures {
                         StreamsInScopeWithTagRequest.getDefaultInstance(),
                         StreamsInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
+                        request -> NameRange.ALL,
                         (request, token) -> new StreamCommand.ListStreamsForTag(
                                 request.getScope().getScope(), request.getTag(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, stream) -> revealedBy(request.getScope().getScope(), stream),
@@ -102,5 +126,31 @@ final class ScopeProcedures {
                 .setContinuationToken(ToProto.token(page.token()));
         page.names().forEach(name -> response.addStreams(ToProto.info(new StreamName(scope, name))));
         return response.build();
+    }
+
+    private static StreamCommand toCommand(ScopeConfig request) {
+        return new StreamCommand.ConfigureScope(
+                request.getScope(),
+                new ScopeConfiguration(
+                        request.hasCreateOnAppend() ? FromProto.configuration(request.getCreateOnAppend()) : null,
+                        request.getDeleteEmptyMillis(),
+                        request.getMaxStreams()));
+    }
+
+    private static DescribeScopeResponse toDescription(ScopeInfo request, StreamReply.ScopeDescription reply) {
+        ScopeConfiguration settings = reply.configuration();
+        ScopeConfig.Builder config = ScopeConfig.newBuilder()
+                .setScope(request.getScope())
+                .setDeleteEmptyMillis(settings.deleteEmptyMillis())
+                .setMaxStreams(settings.maxStreams());
+        StreamConfiguration streams = settings.createOnAppend();
+        if (streams != null) {
+            config.setCreateOnAppend(ToProto.configuration(new StreamName("", ""), streams).toBuilder()
+                    .clearStreamInfo());
+        }
+        return DescribeScopeResponse.newBuilder()
+                .setConfig(config)
+                .setStreams(reply.streams())
+                .build();
     }
 }

@@ -3,6 +3,8 @@ package io.headrace.verticles.control;
 
 import static io.headrace.verticles.control.Procedure.command;
 
+import io.headrace.client.NotFoundException;
+import io.headrace.client.RejectedException;
 import io.headrace.codecs.control.CreateStreamStatus;
 import io.headrace.codecs.control.DeleteStreamStatus;
 import io.headrace.codecs.control.ExistsResponse;
@@ -14,6 +16,7 @@ import io.headrace.codecs.control.ScaleStatusRequest;
 import io.headrace.codecs.control.ScaleStatusResponse;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCut;
+import io.headrace.codecs.control.StreamEnsured;
 import io.headrace.codecs.control.StreamIdentity;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.TimestampFromWriter;
@@ -22,6 +25,8 @@ import io.headrace.codecs.control.UpdateStreamStatus;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.verticles.quota.AppendStreamCreator;
+import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.Set;
 
@@ -175,5 +180,24 @@ final class StreamProcedures {
                 .setEpoch(reply.epoch());
         reply.segments().forEach(segment -> response.addSegments(ToProto.range(request.getStreamInfo(), segment)));
         return response.build();
+    }
+
+    static Procedure<?, ?> createOnAppend(AppendStreamCreator creator) {
+        return new Procedure<>(
+                "createStreamOnAppend",
+                StreamInfo.getDefaultInstance(),
+                StreamEnsured.getDefaultInstance(),
+                (request, caller, responder) -> creator.create(
+                                responder.origin(), caller, request.getScope(), request.getStream())
+                        .onComplete(
+                                exists -> responder.succeed(StreamEnsured::getDefaultInstance),
+                                cause -> responder.fail(statusOf(cause), String.valueOf(cause.getMessage()))));
+    }
+
+    private static GrpcStatus statusOf(Throwable cause) {
+        if (cause instanceof NotFoundException) {
+            return GrpcStatus.NOT_FOUND;
+        }
+        return cause instanceof RejectedException ? GrpcStatus.PERMISSION_DENIED : GrpcStatus.UNAVAILABLE;
     }
 }

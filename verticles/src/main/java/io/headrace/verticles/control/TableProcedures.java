@@ -14,6 +14,7 @@ import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.SegmentRanges;
 import io.headrace.codecs.control.StreamIdentity;
 import io.headrace.codecs.control.StreamInfo;
+import io.headrace.codecs.name.NameRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
@@ -56,6 +57,7 @@ final class TableProcedures {
                         KVTablesInScopeRequest.getDefaultInstance(),
                         KVTablesInScopeResponse.getDefaultInstance(),
                         request -> FromProto.token(request.getContinuationToken()),
+                        request -> NameRange.ALL,
                         (request, token) -> new StreamCommand.ListTables(
                                 request.getScope().getScope(), token, StreamCommand.MAX_PAGE_SIZE),
                         (request, name) ->

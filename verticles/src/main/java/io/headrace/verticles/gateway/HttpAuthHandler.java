@@ -2,7 +2,10 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.UnavailableException;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.formats.ProblemException;
 import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
@@ -14,7 +17,9 @@ import io.headrace.security.LoginFailedException;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.security.ReadTicket;
+import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientCertificateUser;
+import io.headrace.verticles.quota.AppendStreamCreator;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
@@ -67,6 +72,7 @@ public final class HttpAuthHandler {
     private final BrowserSessionManager sessions;
     private final Set<PermissionWatch> watches = new HashSet<>();
     private final LogLimiter log;
+    private @Nullable AppendStreamCreator streamCreator;
 
     private HttpAuthHandler(GatewaySecurity security) {
         this.sessions = security.sessions;
@@ -157,6 +163,21 @@ public final class HttpAuthHandler {
     /** See {@link Authorizer#isAllowed(Principal, Action)}. */
     public boolean isAllowed(Principal principal, Action action) {
         return authorizer.isAllowed(principal, action);
+    }
+
+    /** Lets publishers create streams in the scopes that allow it. */
+    public void enableCreateOnAppend(PartitionRouter<StreamCommand, StreamReply> streams) {
+        streamCreator = new AppendStreamCreator(streams, access, authorizer);
+    }
+
+    /** Returns the creator that acts with the permissions and quota of a request's caller. */
+    public StreamCreator creatorFor(RoutingContext context) {
+        return creatorFor(originOf(context), principalOf(context));
+    }
+
+    /** Returns the creator that acts with the permissions and quota of a principal. */
+    public StreamCreator creatorFor(Origin origin, Principal principal) {
+        return streamCreator == null ? StreamCreator.NEVER : new PeerStreamCreator(streamCreator, origin, principal);
     }
 
     private static String requestName(RoutingContext context) {

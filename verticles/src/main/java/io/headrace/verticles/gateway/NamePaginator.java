@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.codecs.name.NameRange;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
@@ -20,10 +21,6 @@ import java.util.function.Predicate;
  * some clients stop at an empty page and others treat the first page as the whole list.
  */
 final class NamePaginator {
-    private static final String INTERNAL_PREFIX = "_";
-
-    /** Sorts after all internal names and before names that start with a lowercase letter. */
-    private static final String AFTER_INTERNAL = "`";
 
     private final GatewayCommandSender partitions;
     private final int pageSize;
@@ -95,29 +92,10 @@ final class NamePaginator {
                 });
     }
 
-    /** Lists streams, excluding internal ones. */
-    Future<Page> userStreams(String scope, String token) {
-        return page(
-                token,
-                after -> fetchNames(
-                        scope,
-                        new StreamCommand.ListStreams(
-                                scope, after.startsWith(INTERNAL_PREFIX) ? AFTER_INTERNAL : after, pageSize)),
-                name -> !name.startsWith(INTERNAL_PREFIX) && canRead(Resource.stream(scope, name)));
-    }
-
-    Future<Page> internalStreams(String scope, String token) {
-        return streamsWithPrefix(INTERNAL_PREFIX, scope, token);
-    }
-
-    Future<Page> allStreams(String scope, String token) {
-        return streamsWithPrefix("", scope, token);
-    }
-
     /** Lists reader groups by scanning their state streams. */
     Future<Page> groups(String scope, String token) {
         String prefix = Names.readerGroupStream("");
-        return streamsWithPrefix(prefix, scope, token)
+        return streams(NameRange.of(prefix), scope, token)
                 .map(page -> new Page(
                         page.names().stream()
                                 .map(name -> name.substring(prefix.length()))
@@ -125,20 +103,20 @@ final class NamePaginator {
                         page.token()));
     }
 
-    /** Lists streams whose names have the given proper prefix. */
-    private Future<Page> streamsWithPrefix(String prefix, String scope, String token) {
-        return page(
-                token.compareTo(prefix) < 0 ? prefix : token,
-                after -> fetchNames(scope, new StreamCommand.ListStreams(scope, after, pageSize))
-                        .map(part -> part.next().startsWith(prefix) ? part : new Part(part.names(), "")),
-                name -> name.startsWith(prefix) && canRead(Resource.resolveStream(scope, name)));
+    Future<Page> streams(NameRange range, String scope, String token) {
+        return streams(range, scope, token, after -> new StreamCommand.ListStreams(scope, after, pageSize));
     }
 
-    Future<Page> streamsWithTag(String tag, String scope, String token) {
+    private Future<Page> streams(NameRange range, String scope, String token, Function<String, StreamCommand> command) {
         return page(
                 token,
-                after -> fetchNames(scope, new StreamCommand.ListStreamsForTag(scope, tag, after, pageSize)),
-                name -> canRead(Resource.stream(scope, name)));
+                after -> fetchNames(scope, command.apply(range.seek(after)))
+                        .map(part -> range.endsBefore(part.next()) ? new Part(part.names(), "") : part),
+                name -> range.contains(name) && canRead(Resource.resolveStream(scope, name)));
+    }
+
+    Future<Page> streamsWithTag(String tag, NameRange range, String scope, String token) {
+        return streams(range, scope, token, after -> new StreamCommand.ListStreamsForTag(scope, tag, after, pageSize));
     }
 
     Future<Page> tables(String scope, String token) {

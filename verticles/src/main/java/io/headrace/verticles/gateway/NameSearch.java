@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.codecs.name.NameRange;
 import io.headrace.codecs.name.Names;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
@@ -17,7 +18,8 @@ import java.util.Locale;
 
 /**
  * Searches all scopes for streams, reader groups and key-value tables by name substring, or for streams by tag. Returns
- * only resources that the principal may read. The number of names scanned is limited to bound latency.
+ * only resources that the principal may read. The number of names scanned is limited to bound latency. Each scope has its
+ * own limit, so that a large one does not hide the others, and the response says where to continue in it.
  */
 final class NameSearch {
     /** The searchable resource types. */
@@ -31,59 +33,91 @@ final class NameSearch {
         }
     }
 
+    /**
+     * @param results the maximum number of results
+     * @param pagesPerScope the number of pages of streams after which the search leaves a scope
+     */
+    record Limits(int results, int pageSize, int pagesPerScope) {}
+
     private static final String TAG = "tag:";
+    private static final String PREFIX = "prefix:";
     private static final int MAX_CONCURRENT_SCOPES = 16;
 
-    /** Maximum number of pages to scan, each with up to {@link StreamCommand#MAX_PAGE_SIZE} names. */
-    private static final int MAX_PAGES = 4_000;
+    /** Limits on the whole search, for many small scopes and for many large ones. */
+    private static final int MAX_PAGES = 6_000;
+
+    private static final int MAX_NAMES = 500_000;
 
     private final GatewayCommandSender partitions;
     private final Principal principal;
     private final List<String> words;
     private final String tag;
     private final List<Kind> kinds;
-    private final int limit;
+    private final String prefix;
+    private final Limits limits;
+    private final JsonArray stopped = new JsonArray();
 
     private final List<JsonObject> results = new ArrayList<>();
     private int pages;
+    private int names;
     private boolean isComplete = true;
 
     /**
      * Creates a search without starting it.
      *
-     * @param text words that {@code scope/name} must contain, ignoring case; {@code tag:WORD} selects streams by tag
-     * @param limit the maximum number of results
+     * @param text words that {@code scope/name} must contain, ignoring case; {@code tag:WORD} selects streams by tag,
+     *     and {@code prefix:WORD} selects names by their start
      */
-    NameSearch(GatewayCommandSender partitions, Principal principal, String text, List<Kind> kinds, int limit) {
+    NameSearch(GatewayCommandSender partitions, Principal principal, String text, List<Kind> kinds, Limits limits) {
         this.partitions = partitions;
         this.principal = principal;
         List<String> all = Arrays.stream(text.strip().split("\\s+", -1))
                 .filter(word -> !word.isEmpty())
                 .toList();
-        this.tag = all.stream()
-                .filter(word -> word.startsWith(TAG))
-                .map(word -> word.substring(TAG.length()))
-                .findFirst()
-                .orElse("");
+        this.tag = term(all, TAG);
+        this.prefix = term(all, PREFIX);
         this.words = all.stream()
-                .filter(word -> !word.startsWith(TAG))
+                .filter(word -> !word.startsWith(TAG) && !word.startsWith(PREFIX))
                 .map(word -> word.toLowerCase(Locale.ROOT))
                 .toList();
         this.kinds = tag.isEmpty() ? kinds : List.of(Kind.STREAM);
-        this.limit = limit;
+        this.limits = limits;
+    }
+
+    private static String term(List<String> words, String label) {
+        return words.stream()
+                .filter(word -> word.startsWith(label))
+                .map(word -> word.substring(label.length()))
+                .findFirst()
+                .orElse("");
     }
 
     Future<JsonObject> run() {
-        return searchPartition(0, "").map(done -> new JsonObject()
-                .put("found", new JsonArray(results.subList(0, Math.min(limit, results.size()))))
-                .put("isComplete", isComplete && results.size() <= limit));
+        return searchPartition(0, "").map(done -> response());
+    }
+
+    /** Searches one scope. Unless {@code after} is empty, searches only the streams that follow that name. */
+    Future<JsonObject> runIn(String scope, String after) {
+        return searchScope(scope, after).map(matches -> {
+            results.addAll(matches);
+            return response();
+        });
+    }
+
+    private JsonObject response() {
+        boolean hasAllMatches = results.size() <= limits.results;
+        JsonObject response = new JsonObject()
+                .put("found", new JsonArray(hasAllMatches ? results : results.subList(0, limits.results)))
+                .put("isComplete", isComplete && hasAllMatches && stopped.isEmpty());
+        // Continuing after omitted matches would skip them.
+        return hasAllMatches && !stopped.isEmpty() ? response.put("stopped", stopped) : response;
     }
 
     private boolean isDone() {
-        if (pages >= MAX_PAGES) {
+        if (pages >= MAX_PAGES || names >= MAX_NAMES) {
             isComplete = false;
         }
-        return results.size() > limit || !isComplete;
+        return results.size() > limits.results || !isComplete;
     }
 
     private Future<Void> searchPartition(int partition, String after) {
@@ -104,62 +138,98 @@ final class NameSearch {
             return Future.succeededFuture();
         }
         int to = Math.min(scopes.size(), from + MAX_CONCURRENT_SCOPES);
-        List<Future<List<JsonObject>>> searches =
-                scopes.subList(from, to).stream().map(this::searchScope).toList();
+        List<Future<List<JsonObject>>> searches = scopes.subList(from, to).stream()
+                .filter(this::mayMatch)
+                .map(scope -> searchScope(scope, ""))
+                .toList();
         return Future.all(searches).compose(all -> {
             all.<List<JsonObject>>list().forEach(results::addAll);
             return searchScopes(scopes, to);
         });
     }
 
-    private Future<List<JsonObject>> searchScope(String scope) {
+    /** A word with a slash can match only at the end of the scope's name. */
+    private boolean mayMatch(String scope) {
+        String name = scope.toLowerCase(Locale.ROOT);
+        return words.stream().allMatch(word -> name.endsWith(word.substring(0, Math.max(0, word.indexOf('/')))));
+    }
+
+    private Future<List<JsonObject>> searchScope(String scope, String after) {
         List<JsonObject> matches = new ArrayList<>();
-        Future<Void> streams = kinds.contains(Kind.STREAM) || kinds.contains(Kind.GROUP)
-                ? scanNames(scope, "", false, matches)
-                : Future.succeededFuture();
-        return streams.compose(done -> kinds.contains(Kind.TABLE) ? scanNames(scope, "", true, matches) : streams)
-                .map(matches);
-    }
-
-    private Future<Void> scanNames(String scope, String after, boolean areTables, List<JsonObject> matches) {
-        if (matches.size() > limit || isDone()) {
-            return Future.succeededFuture();
+        Future<Void> scans = Future.succeededFuture();
+        // Streams come last, so that a continuation needs only a stream name.
+        for (Kind kind : List.of(Kind.GROUP, Kind.TABLE, Kind.STREAM)) {
+            if (kinds.contains(kind) && (kind == Kind.STREAM || after.isEmpty())) {
+                scans = scans.compose(done -> new Scan(scope, kind, matches).continueAfter(after));
+            }
         }
-        pages++;
-        int size = StreamCommand.MAX_PAGE_SIZE;
-        StreamCommand command = areTables
-                ? new StreamCommand.ListTables(scope, after, size)
-                : tag.isEmpty()
-                        ? new StreamCommand.ListStreams(scope, after, size)
-                        : new StreamCommand.ListStreamsForTag(scope, tag, after, size);
-        return partitions.submit(command, StreamReply.NamePage.class).compose(page -> {
-            page.names().forEach(name -> visit(scope, name, areTables, matches));
-            return page.names().size() < size
-                    ? Future.succeededFuture()
-                    : scanNames(scope, page.token(), areTables, matches);
-        });
+        return scans.map(matches);
     }
 
-    private void visit(String scope, String name, boolean isTable, List<JsonObject> matches) {
-        if (isTable) {
-            addIfMatches(Kind.TABLE, scope, name, Resource.table(scope, name), matches);
-        } else if (Names.isReaderGroupStream(name)) {
-            String group = name.substring(Names.readerGroupStream("").length());
-            addIfMatches(Kind.GROUP, scope, group, Resource.readerGroup(scope, group), matches);
-        } else if (!name.startsWith("_")) {
-            addIfMatches(Kind.STREAM, scope, name, Resource.stream(scope, name), matches);
+    /** Scans the names of one kind in one scope. */
+    private final class Scan {
+        private final String scope;
+        private final Kind kind;
+        private final List<JsonObject> matches;
+        private final NameRange range;
+        private int scannedPages;
+
+        /** The only name that a continuation may reveal; empty until one is found. */
+        private String lastVisible = "";
+
+        Scan(String scope, Kind kind, List<JsonObject> matches) {
+            this.scope = scope;
+            this.kind = kind;
+            this.matches = matches;
+            this.range =
+                    new NameRange(kind == Kind.GROUP ? Names.readerGroupStream(prefix) : prefix, kind != Kind.STREAM);
         }
-    }
 
-    private void addIfMatches(Kind kind, String scope, String name, Resource resource, List<JsonObject> matches) {
-        String full = (scope + "/" + name).toLowerCase(Locale.ROOT);
-        if (kinds.contains(kind)
-                && words.stream().allMatch(full::contains)
-                && Authorizer.isVisible(principal, resource)) {
-            matches.add(new JsonObject()
-                    .put("kind", kind.text())
-                    .put("scope", scope)
-                    .put("name", name));
+        Future<Void> continueAfter(String token) {
+            boolean canResume = kind == Kind.STREAM && !lastVisible.isEmpty();
+            if (matches.size() > limits.results || isDone() || (canResume && scannedPages >= limits.pagesPerScope)) {
+                if (canResume) {
+                    stopped.add(JsonObject.of("scope", scope, "after", lastVisible));
+                }
+                return Future.succeededFuture();
+            }
+            pages++;
+            scannedPages++;
+            return partitions
+                    .submit(command(range.seek(token)), StreamReply.NamePage.class)
+                    .compose(page -> {
+                        names += page.names().size();
+                        page.names().stream().filter(range::contains).forEach(this::visit);
+                        return page.names().size() < limits.pageSize || range.endsBefore(page.token())
+                                ? Future.succeededFuture()
+                                : continueAfter(page.token());
+                    });
+        }
+
+        private StreamCommand command(String after) {
+            if (kind == Kind.TABLE) {
+                return new StreamCommand.ListTables(scope, after, limits.pageSize);
+            }
+            return tag.isEmpty()
+                    ? new StreamCommand.ListStreams(scope, after, limits.pageSize)
+                    : new StreamCommand.ListStreamsForTag(scope, tag, after, limits.pageSize);
+        }
+
+        private void visit(String listed) {
+            String name = kind == Kind.GROUP ? Names.groupOf(listed) : listed;
+            Resource resource =
+                    switch (kind) {
+                        case STREAM -> Resource.stream(scope, name);
+                        case GROUP -> Resource.readerGroup(scope, name);
+                        case TABLE -> Resource.table(scope, name);
+                    };
+            if (Authorizer.isVisible(principal, resource)) {
+                lastVisible = listed;
+                String full = (scope + "/" + name).toLowerCase(Locale.ROOT);
+                if (words.stream().allMatch(full::contains)) {
+                    matches.add(JsonObject.of("kind", kind.text(), "scope", scope, "name", name));
+                }
+            }
         }
     }
 }

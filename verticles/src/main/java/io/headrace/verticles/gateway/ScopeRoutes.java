@@ -13,7 +13,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 
-/** HTTP routes that list, create and delete scopes, and list their reader groups and tables. */
+/** HTTP routes that list, create, configure and delete scopes, and list their reader groups and tables. */
 final class ScopeRoutes {
     private static final String NAME = "scopeName";
 
@@ -30,6 +30,8 @@ final class ScopeRoutes {
         api.route(router, HttpMethod.POST, "/v1/scopes", Operation.CREATE_SCOPE, this::create);
         api.route(router, HttpMethod.GET, "/v1/scopes/:scope", Operation.READ_SCOPE, this::get);
         api.route(router, HttpMethod.DELETE, "/v1/scopes/:scope", Operation.DELETE_SCOPE, this::delete);
+        api.route(router, HttpMethod.GET, "/v1/scopes/:scope/settings", Operation.READ_SCOPE, this::describe);
+        api.route(router, HttpMethod.PUT, "/v1/scopes/:scope/settings", Operation.CONFIGURE_SCOPE, this::configure);
         api.route(router, HttpMethod.GET, "/v1/scopes/:scope/readergroups", Operation.READ_SCOPE, this::listGroups);
         api.route(router, HttpMethod.GET, "/v1/scopes/:scope/kvtables", Operation.READ_SCOPE, this::listTables);
     }
@@ -80,6 +82,19 @@ final class ScopeRoutes {
                     }
                     return ApiResponse.ok(json(scope));
                 });
+    }
+
+    private Future<ApiResponse> describe(RoutingContext context) {
+        return partitions
+                .submit(new StreamCommand.DescribeScope(AdminApi.scope(context)), StreamReply.ScopeDescription.class)
+                .map(scope -> ApiResponse.ok(ScopeSettingsJson.of(scope)));
+    }
+
+    private Future<ApiResponse> configure(RoutingContext context) {
+        StreamCommand command = new StreamCommand.ConfigureScope(
+                AdminApi.scope(context), ScopeSettingsJson.read(AdminApi.body(context)));
+        return HttpAuthHandler.auditChange(
+                context, partitions.submit(command, StreamReply.Accepted.class).map(ApiResponse.noContent()));
     }
 
     private Future<ApiResponse> delete(RoutingContext context) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
@@ -15,6 +16,7 @@ import java.util.List;
 final class SearchRoutes {
     private static final int MAX_RESULTS = 1_000;
     private static final int DEFAULT_RESULTS = 100;
+    private static final int PAGES_PER_SCOPE = 25;
 
     private final GatewayCommandSender partitions;
 
@@ -32,8 +34,16 @@ final class SearchRoutes {
                 HttpAuthHandler.principalOf(context),
                 AdminApi.parameter(context, "text"),
                 parseKinds(AdminApi.parameter(context, "kind")),
-                parseLimit(AdminApi.parameter(context, "limit")));
-        return search.run().map(ApiResponse::ok);
+                new NameSearch.Limits(
+                        parseLimit(AdminApi.parameter(context, "limit")),
+                        StreamCommand.MAX_PAGE_SIZE,
+                        PAGES_PER_SCOPE));
+        String scope = AdminApi.parameter(context, "scope");
+        String after = AdminApi.parameter(context, "after");
+        if (scope.isEmpty() && !after.isEmpty()) {
+            throw ProblemException.badField("after", "requires scope");
+        }
+        return (scope.isEmpty() ? search.run() : search.runIn(scope, after)).map(ApiResponse::ok);
     }
 
     private static List<Kind> parseKinds(String text) {

@@ -55,10 +55,17 @@ final class StreamJson {
     }
 
     static JsonObject of(StreamName stream, StreamConfiguration configuration) {
-        JsonObject json = new JsonObject()
-                .put("scopeName", stream.scope())
-                .put("streamName", stream.stream())
-                .put("scalingPolicy", scaling(configuration.scaling()));
+        return addSettings(
+                JsonObject.of("scopeName", stream.scope(), "streamName", stream.stream()), configuration, "tags");
+    }
+
+    /** Returns a configuration in the form that {@link #read} accepts. */
+    static JsonObject asRequest(StreamConfiguration configuration) {
+        return addSettings(new JsonObject(), configuration, "streamTags");
+    }
+
+    private static JsonObject addSettings(JsonObject json, StreamConfiguration configuration, String tagsField) {
+        json.put("scalingPolicy", scaling(configuration.scaling()));
         RetentionPolicy retention = configuration.retention();
         if (retention != null) {
             json.put("retentionPolicy", retention(retention));
@@ -67,7 +74,7 @@ final class StreamJson {
             // The default is omitted, so that other streams look exactly as they do in Pravega.
             json.put(FORMAT, Format.RECORDS.name());
         }
-        return json.put("tags", new JsonArray(List.copyOf(configuration.tags())))
+        return json.put(tagsField, new JsonArray(List.copyOf(configuration.tags())))
                 .put("timestampAggregationTimeout", configuration.timestampAggregationTimeoutMillis())
                 .put("rolloverSizeBytes", configuration.rolloverBytes());
     }

@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.codecs.name.NameRange;
 import io.headrace.codecs.name.Names;
+import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
@@ -64,13 +66,22 @@ final class StreamRoutes {
         String scope = AdminApi.scope(context);
         NamePaginator visible = paginator.visibleTo(HttpAuthHandler.principalOf(context));
         boolean all = "true".equals(AdminApi.parameter(context, "showInternalStreams"));
+        String prefix = AdminApi.parameter(context, "prefix");
+        NameRange range = all ? new NameRange(prefix, true) : NameRange.of(prefix);
         Function<String, Future<Page>> names =
                 switch (AdminApi.parameter(context, "filter_type")) {
-                    case "" -> token -> all ? visible.allStreams(scope, token) : visible.userStreams(scope, token);
-                    case "showInternalStreams" -> token -> visible.internalStreams(scope, token);
+                    case "" -> token -> visible.streams(range, scope, token);
+                    case "showInternalStreams" -> {
+                        if (!prefix.isEmpty() && !prefix.startsWith("_")) {
+                            throw ProblemException.badField(
+                                    "prefix",
+                                    "must start with an underscore to match internal streams, got \"" + prefix + "\"");
+                        }
+                        yield token -> visible.streams(NameRange.of(prefix.isEmpty() ? "_" : prefix), scope, token);
+                    }
                     case "tag" -> {
                         String tag = AdminApi.parameter(context, "filter_value");
-                        yield token -> visible.streamsWithTag(tag, scope, token);
+                        yield token -> visible.streamsWithTag(tag, range, scope, token);
                     }
                     default ->
                         throw ProblemException.badRequest("filter_type must be tag or showInternalStreams, got \""
@@ -105,25 +116,31 @@ final class StreamRoutes {
                     new StreamPage(streams, from == names.size() ? page.token() : names.get(from - 1)));
         }
         int to = Math.min(from + LOOKUP_BATCH_SIZE, names.size());
-        List<Future<StreamReply.@Nullable Configuration>> lookups = names.subList(from, to).stream()
-                .map(name -> configuration(new StreamName(scope, name)).otherwise(StreamRoutes::ignoreNotFound))
+        List<Future<@Nullable JsonObject>> lookups = names.subList(from, to).stream()
+                .map(name -> describeListed(new StreamName(scope, name)).otherwise(StreamRoutes::ignoreNotFound))
                 .toList();
         return Future.all(lookups).compose(all -> {
             long length = characters;
             int done = from;
-            for (StreamReply.@Nullable Configuration found : all.<StreamReply.@Nullable Configuration>list()) {
+            for (@Nullable JsonObject found : all.<@Nullable JsonObject>list()) {
                 if (length >= MAX_PAGE_CHARACTERS) {
                     break;
                 }
                 done++;
                 if (found != null) {
-                    JsonObject stream = StreamJson.of(found);
-                    streams.add(stream);
-                    length += stream.encode().length();
+                    streams.add(found);
+                    length += found.encode().length();
                 }
             }
             return fillPage(scope, page, done, streams, length);
         });
+    }
+
+    /** Looking up a mark stream would create it, so it is listed with its initial configuration and without an ID. */
+    private Future<JsonObject> describeListed(StreamName stream) {
+        return stream.isMark()
+                ? Future.succeededFuture(StreamJson.of(stream, StreamConfiguration.of(ScalingPolicy.fixed(1))))
+                : configuration(stream).map(StreamJson::of);
     }
 
     private Future<ApiResponse> create(RoutingContext context) {
@@ -247,7 +264,7 @@ final class StreamRoutes {
     }
 
     /** Skips a stream that was deleted during the listing. */
-    private static StreamReply.@Nullable Configuration ignoreNotFound(Throwable failure) {
+    private static @Nullable JsonObject ignoreNotFound(Throwable failure) {
         if (failure instanceof ProblemException problem && problem.status() == 404) {
             return null;
         }

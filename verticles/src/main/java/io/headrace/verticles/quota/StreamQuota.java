@@ -34,18 +34,20 @@ public final class StreamQuota {
         }
         String rejection = "stream quota exceeded for " + caller.id() + " in scope " + stream.scope() + " (limit: "
                 + maxStreams + ")";
-        return count(partitions, stream.scope(), "", 0, maxStreams)
+        return submit(partitions, new StreamCommand.DescribeScope(stream.scope()))
+                .compose(reply -> reply instanceof StreamReply.ScopeDescription scope
+                        ? Future.succeededFuture(scope.streams())
+                        : count(partitions, stream.scope(), "", 0, maxStreams))
                 .compose(count -> count < maxStreams ? Future.succeededFuture(true) : exists(partitions, stream))
                 .map(isAllowed -> isAllowed ? "" : rejection);
     }
 
-    private static Future<Boolean> exists(PartitionRouter<StreamCommand, StreamReply> partitions, StreamName stream) {
+    static Future<Boolean> exists(PartitionRouter<StreamCommand, StreamReply> partitions, StreamName stream) {
         return submit(partitions, new StreamCommand.CheckStreamExists(stream))
                 .map(reply -> reply instanceof StreamReply.Exists found && found.exists());
     }
 
-    private static Future<StreamReply> submit(
-            PartitionRouter<StreamCommand, StreamReply> partitions, StreamCommand command) {
+    static Future<StreamReply> submit(PartitionRouter<StreamCommand, StreamReply> partitions, StreamCommand command) {
         Promise<StreamReply> promise = Promise.promise();
         partitions.submit(command.scope(), command, new ReplyTo<>() {
             @Override
@@ -61,7 +63,7 @@ public final class StreamQuota {
         return promise.future();
     }
 
-    /** Counts user streams only, excluding the internal streams for reader groups and watermarks. */
+    /** Counts user streams during an upgrade from version 0.3.0, whose partitions cannot describe a scope. */
     private static Future<Long> count(
             PartitionRouter<StreamCommand, StreamReply> partitions,
             String scope,

@@ -3,7 +3,8 @@
 /**
  * Enforces each principal's {@link io.headrace.security.Quota} across all its connections to a listener. A principal
  * that exceeds a rate limit is throttled by pausing its connections. Only the connection and stream limits cause
- * rejections. Classes are thread-safe.
+ * rejections. {@code AppendStreamCreator} applies the stream limit, with the permissions, to streams that appends create.
+ * Classes are thread-safe.
  */
 @NullMarked
 package io.headrace.verticles.quota;

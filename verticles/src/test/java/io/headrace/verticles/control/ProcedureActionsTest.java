@@ -26,12 +26,12 @@ final class ProcedureActionsTest {
             "READ_UPDATE on prn::/",
             """
             createScope deleteScope deleteScopeRecursive mirrorStream getMirror noteMirrorLags mirrorReaderGroup listProblems
-            mirrorSegment
+            mirrorSegment configureScope
             """,
             "READ on prn::/scope:s",
             """
             checkScopeExists listStreamsInScope listStreamsInScopeForTag listKeyValueTablesInScope
-            createReaderGroup updateReaderGroup deleteReaderGroup listTableSegments
+            createReaderGroup updateReaderGroup deleteReaderGroup listTableSegments describeScope
             """,
             "READ on prn::/scope:s/reader-group:t",
             "getReaderGroupConfig updateSubscriberStreamCut",
@@ -48,7 +48,7 @@ final class ProcedureActionsTest {
             """
             updateStream truncateStream sealStream deleteStream scale getCurrentSegments getSegments getEpochSegments
             createTransaction commitTransaction abortTransaction pingTransaction prepareTransaction commitTransactions
-            abortTransactions noteTimestampFromWriter removeWriter listSubscribers
+            abortTransactions noteTimestampFromWriter removeWriter listSubscribers createStreamOnAppend
             """,
             "READ on prn::/scope:s/key-value-table:t",
             "getCurrentSegmentsKeyValueTable getKeyValueTableConfiguration getKeyValueTableIdentity",

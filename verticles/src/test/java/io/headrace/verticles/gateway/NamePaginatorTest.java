@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.codecs.name.NameRange;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -12,10 +13,12 @@ import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.TableConfiguration;
+import io.headrace.security.AccessService;
 import io.headrace.verticles.control.TestController;
 import io.headrace.verticles.gateway.NamePaginator.Page;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -94,26 +97,27 @@ final class NamePaginatorTest {
     @Test
     void listsStreamsInterleavedWithInternalStreams() {
         createScope(SCOPE);
-        assertThat(readAllPages(token -> paginator.userStreams(SCOPE, token))).isEmpty();
+        assertThat(readAllPages(token -> paginator.streams(NameRange.of(""), SCOPE, token)))
+                .isEmpty();
         List<String> names = new ArrayList<>();
         for (List<String> more : List.of(List.of("b"), List.of("a", "c"), List.of("Z", "-", "9"), List.of("zz", "A"))) {
             createStreams(more);
             names.addAll(more);
             Collections.sort(names);
             List<String> marks = names.stream().map(name -> "_MARK" + name).toList();
-            assertThat(readAllPages(token -> paginator.userStreams(SCOPE, token)))
+            assertThat(readAllPages(token -> paginator.streams(NameRange.of(""), SCOPE, token)))
                     .isEqualTo(names);
-            assertThat(readAllPages(token -> paginator.streamsWithTag("tag", SCOPE, token)))
+            assertThat(readAllPages(token -> paginator.streamsWithTag("tag", NameRange.ALL, SCOPE, token)))
                     .isEqualTo(names);
-            assertThat(readAllPages(token -> paginator.internalStreams(SCOPE, token)))
+            assertThat(readAllPages(token -> paginator.streams(NameRange.of("_"), SCOPE, token)))
                     .isEqualTo(marks);
-            assertThat(readAllPages(token -> paginator.allStreams(SCOPE, token)))
+            assertThat(readAllPages(token -> paginator.streams(NameRange.ALL, SCOPE, token)))
                     .hasSize(2 * names.size())
                     .containsAll(names)
                     .containsAll(marks);
             assertThat(readAllPages(token -> paginator.groups(SCOPE, token))).isEmpty();
         }
-        assertThat(readAllPages(token -> paginator.streamsWithTag("other", SCOPE, token)))
+        assertThat(readAllPages(token -> paginator.streamsWithTag("other", NameRange.ALL, SCOPE, token)))
                 .isEmpty();
     }
 
@@ -148,5 +152,46 @@ final class NamePaginatorTest {
         for (String wrong : List.of("x", "9/", "-1/", "4294967295/", "/")) {
             assertThatThrownBy(() -> get(paginator.scopes(wrong))).hasMessageContaining("continuationToken");
         }
+    }
+
+    @Test
+    void listsStreamsByPrefix() {
+        createScope(SCOPE);
+        List<String> names = List.of("-", "A", "Z", "a", "az", "azz", "b", "b-1", "b-2", "b-3", "b.", "bz", "c");
+        createStreams(names);
+
+        for (String prefix : List.of("", "-", "Z", "a", "b", "b-", "b-3", "d", "`", "\0", "é")) {
+            assertThat(readAllPages(token -> paginator.streams(NameRange.of(prefix), SCOPE, token)))
+                    .as(prefix)
+                    .isEqualTo(names.stream()
+                            .filter(name -> name.startsWith(prefix))
+                            .toList());
+        }
+    }
+
+    @Test
+    void stopsSearchInLargeScopeAndContinues() {
+        createScope(SCOPE);
+        createStreams(List.of("A", "B", "a", "b", "c", "d", "e", "f", "g", "x1", "x2"));
+
+        JsonObject first = get(search("x").run());
+        assertThat(first.getBoolean("isComplete")).isFalse();
+        assertThat(first.getJsonArray("found")).isEmpty();
+        assertThat(first.getJsonArray("stopped")).containsExactly(JsonObject.of("scope", SCOPE, "after", "f"));
+
+        for (JsonObject rest : List.of(
+                get(search("x").runIn(SCOPE, "f")), get(search("prefix:x").run()))) {
+            assertThat(rest.getBoolean("isComplete")).isTrue();
+            assertThat(rest.getJsonArray("found")).hasSize(2);
+        }
+    }
+
+    private NameSearch search(String text) {
+        return new NameSearch(
+                partitions,
+                AccessService.UNRESTRICTED,
+                text,
+                List.of(NameSearch.Kind.values()),
+                new NameSearch.Limits(10, PAGE_SIZE, 3));
     }
 }

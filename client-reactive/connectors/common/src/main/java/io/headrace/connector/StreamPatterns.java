@@ -26,9 +26,8 @@ public final class StreamPatterns {
                         .map(exists -> scope)
                         .toFlowable())
                 .orElseGet(() -> administration.scopes().filter(scope -> !isInternal(scope)));
-        return scopes.concatMap(administration::streams)
-                .filter(stream -> !isInternal(stream.name())
-                        && pattern.matcher(stream.toString()).matches());
+        return scopes.concatMap(scope -> administration.streamsWithPrefix(scope, ""))
+                .filter(stream -> pattern.matcher(stream.toString()).matches());
     }
 
     /** Returns the expression's literal scope prefix, or empty if it may match more than one scope. */

@@ -107,4 +107,14 @@ final class DocumentedClientExamplesTest extends ClientTest {
         }
         return output.toString(StandardCharsets.UTF_8);
     }
+
+    @Test
+    void matchesEventSourcingListingAndOutput() throws Exception {
+        Path example = ROOT.resolve("client-reactive/examples/reactive/EventSourcing.java");
+        String source = Files.readString(example);
+
+        assertThat(Files.readString(ROOT.resolve("docs/guides/stream-per-entity.md")))
+                .contains("```java\n" + source.substring(source.indexOf("public class")) + "```\n")
+                .contains(session("EventSourcing", run(example, "EventSourcing")));
+    }
 }

@@ -62,6 +62,9 @@ final class ReconnectTest {
     /** The wire type of the append response. */
     private static final int DATA_APPENDED = 7;
 
+    /** The wire type of a conditional append of several events. */
+    private static final int CONDITIONAL_BLOCK_END = 89;
+
     /** The wire type of the merge response. */
     private static final int SEGMENTS_MERGED = 59;
 
@@ -317,5 +320,18 @@ final class ReconnectTest {
     private static void disconnectOnce() {
         proxy.scheduleDisconnects(1, 1);
         eventually(() -> proxy.remainingDisconnects() == 0);
+    }
+
+    @Test
+    void storesConditionalWriteOnceIfRequestAndResponseAreLost() {
+        StreamName stream = stream("conditional", 1);
+        proxy.dropNext(CONDITIONAL_BLOCK_END, DATA_APPENDED);
+
+        StreamCut end = client.writer(stream, Serializers.utf8())
+                .writeFirst(List.of(StreamRecord.of("a"), StreamRecord.of("b")))
+                .blockingGet();
+
+        assertThat(proxy.hasDropped()).isTrue();
+        assertThat(client.administration().tail(stream).blockingGet()).isEqualTo(end);
     }
 }

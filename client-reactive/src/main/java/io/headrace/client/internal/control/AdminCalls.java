@@ -22,6 +22,7 @@ import io.headrace.codecs.control.ScaleResponse;
 import io.headrace.codecs.control.ScaleStatusRequest;
 import io.headrace.codecs.control.ScaleStatusResponse;
 import io.headrace.codecs.control.StreamConfig;
+import io.headrace.codecs.control.StreamEnsured;
 import io.headrace.codecs.control.UpdateStreamStatus;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
@@ -64,6 +65,17 @@ public final class AdminCalls {
                         Future.failedFuture(new RejectedException("invalid stream name \"" + stream.name() + "\""));
                     default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("create stream " + stream));
                 });
+    }
+
+    public Future<Void> createOnAppend(StreamName stream) {
+        return controller
+                .call("createStreamOnAppend", toProto(stream), StreamEnsured.getDefaultInstance())
+                .recover(cause -> Future.failedFuture(
+                        GrpcStatusMapper.isUnimplemented(cause)
+                                ? new NotFoundException("the server does not create streams on append; create stream "
+                                        + stream + " explicitly")
+                                : cause))
+                .mapEmpty();
     }
 
     public Future<Void> update(StreamName stream, StreamConfiguration settings) {

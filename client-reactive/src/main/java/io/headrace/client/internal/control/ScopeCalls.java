@@ -5,14 +5,19 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
+import io.headrace.client.admin.ScopeDescription;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.Page;
 import io.headrace.codecs.control.ContinuationToken;
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.DeleteScopeStatus;
+import io.headrace.codecs.control.DescribeScopeResponse;
 import io.headrace.codecs.control.ExistsResponse;
+import io.headrace.codecs.control.ScopeConfig;
+import io.headrace.codecs.control.ScopeConfigured;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.ScopesResponse;
@@ -20,6 +25,7 @@ import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.vertx.core.Future;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -58,6 +64,47 @@ public final class ScopeCalls {
                 });
     }
 
+    public Future<Void> configure(String scope, ScopeConfiguration settings) {
+        ScopeConfig.Builder request = ScopeConfig.newBuilder()
+                .setScope(scope)
+                .setDeleteEmptyMillis(settings.deleteEmptyAfter().toMillis())
+                .setMaxStreams(settings.maxStreams());
+        settings.createOnAppend()
+                .ifPresent(streams -> request.setCreateOnAppend(StreamConfigConverter.toBuilder(streams)));
+        return controller
+                .call("configureScope", request.build(), ScopeConfigured.getDefaultInstance())
+                .recover(cause -> translate(cause, scope))
+                .mapEmpty();
+    }
+
+    public Future<ScopeDescription> describe(String scope) {
+        return controller
+                .call("describeScope", info(scope), DescribeScopeResponse.getDefaultInstance())
+                .recover(cause -> translate(cause, scope))
+                .map(reply -> new ScopeDescription(fromProto(reply.getConfig()), reply.getStreams()));
+    }
+
+    private static ScopeConfiguration fromProto(ScopeConfig config) {
+        return new ScopeConfiguration(
+                config.hasCreateOnAppend()
+                        ? Optional.of(StreamConfigConverter.fromProto(config.getCreateOnAppend()))
+                        : Optional.empty(),
+                Duration.ofMillis(config.getDeleteEmptyMillis()),
+                config.getMaxStreams());
+    }
+
+    private static <T> Future<T> translate(Throwable cause, String scope) {
+        if (GrpcStatusMapper.isUnimplemented(cause)) {
+            return Future.failedFuture(new RejectedException(
+                    "the server does not support scope settings; use a Headrace version later than 0.3.0",
+                    cause.getCause()));
+        }
+        return Future.failedFuture(
+                cause instanceof NotFoundException
+                        ? new NotFoundException("scope " + scope + " does not exist", cause)
+                        : cause);
+    }
+
     public Future<Boolean> exists(String scope) {
         return controller
                 .call("checkScopeExists", info(scope), ExistsResponse.getDefaultInstance())
@@ -89,12 +136,18 @@ public final class ScopeCalls {
     }
 
     public Future<Page<String, StreamName>> streams(String scope, String from) {
-        StreamsInScopeRequest request = StreamsInScopeRequest.newBuilder()
-                .setScope(info(scope))
-                .setContinuationToken(token(from))
-                .build();
+        return streams(StreamsInScopeRequest.newBuilder(), scope, from);
+    }
+
+    /** Lists streams by prefix. Pravega and Headrace 0.3.0 ignore the prefix, so the caller must also filter the names. */
+    public Future<Page<String, StreamName>> streamsWithPrefix(String scope, String prefix, String from) {
+        return streams(StreamsInScopeRequest.newBuilder().setPrefix(prefix), scope, from);
+    }
+
+    private Future<Page<String, StreamName>> streams(StreamsInScopeRequest.Builder request, String scope, String from) {
+        request.setScope(info(scope)).setContinuationToken(token(from));
         return controller
-                .call("listStreamsInScope", request, StreamsInScopeResponse.getDefaultInstance())
+                .call("listStreamsInScope", request.build(), StreamsInScopeResponse.getDefaultInstance())
                 .compose(reply -> page(scope, reply));
     }
 

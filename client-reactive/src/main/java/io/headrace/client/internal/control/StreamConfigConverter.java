@@ -20,8 +20,13 @@ public final class StreamConfigConverter {
     private StreamConfigConverter() {}
 
     public static StreamConfig toProto(StreamName stream, StreamConfiguration settings) {
-        return StreamConfig.newBuilder()
+        return toBuilder(settings)
                 .setStreamInfo(StreamMetadataCalls.toProto(stream))
+                .build();
+    }
+
+    static StreamConfig.Builder toBuilder(StreamConfiguration settings) {
+        return StreamConfig.newBuilder()
                 .setScalingPolicy(toProto(settings.scaling()))
                 .setRetentionPolicy(toProto(settings.retention()))
                 .setTags(Tags.newBuilder().addAllTag(new TreeSet<>(settings.tags())))
@@ -31,8 +36,7 @@ public final class StreamConfigConverter {
                         switch (settings.format()) {
                             case VALUES -> StreamConfig.Format.FORMAT_VALUES;
                             case RECORDS -> StreamConfig.Format.FORMAT_RECORDS;
-                        })
-                .build();
+                        });
     }
 
     public static StreamConfiguration fromProto(StreamConfig config) {

@@ -9,6 +9,7 @@ import io.headrace.client.Header;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
 import io.headrace.client.SegmentRange;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -108,7 +109,11 @@ final class DeadLetterWriter implements FailureResolver.DeadLetterSink {
         if (existing == null) {
             // The consumer's own limits bound the pending events.
             existing = streams.writer(
-                    stream, GroupConsumer.RAW, WriterOptions.defaults().withMaxBytesInFlight(Integer.MAX_VALUE));
+                    stream,
+                    GroupConsumer.RAW,
+                    WriterOptions.defaults()
+                            .withMaxBytesInFlight(Integer.MAX_VALUE)
+                            .withCreator(StreamCreator.NEVER));
             writer = existing;
         }
         return existing;

@@ -16,6 +16,7 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
+import io.headrace.client.internal.write.WritableStreamResolver;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
@@ -55,6 +56,7 @@ public final class IdempotentProducer {
     private final double keylessPosition;
 
     private final StreamMetadataCalls streams;
+    private final WritableStreamResolver resolver;
 
     /** Valid once the writer has opened. */
     private StreamFormat format = StreamFormat.VALUES;
@@ -90,6 +92,7 @@ public final class IdempotentProducer {
         this.producer = producer;
         this.keylessPosition = RoutingKeyHash.position(producer);
         this.streams = resources.streams();
+        this.resolver = new WritableStreamResolver(resources, stream, options);
         this.entry = new ProducerEntry(resources, stream, producer);
         this.fencer = new ProducerFencer(resources, stream, entry);
         this.events = new EventSequence(options.maxBytesInFlight());
@@ -236,7 +239,7 @@ public final class IdempotentProducer {
                     options.deadline(),
                     () -> fail(new UnavailableException("timed out after " + options.deadline()
                             + " while claiming producer " + producer + " on stream " + stream)));
-            result = sender.withRetries(entry::claim)
+            result = sender.withRetries(() -> resolver.withCreation(entry::claim))
                     .compose(claimed -> repairEntry())
                     .compose(repaired -> streams.format(stream))
                     .compose(found -> {

@@ -125,6 +125,9 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     private void connectAndSend() {
+        if (resources.stores().lacksToken(segment)) {
+            releaseConnection();
+        }
         StoreConnection current = connection;
         if (current != null) {
             send(current);

@@ -5,6 +5,7 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.write.ConditionalRawAppend;
 import io.headrace.client.internal.write.SegmentAppender;
 import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
@@ -29,8 +30,10 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
      * An in-flight entry.
      *
      * @param expected the required segment length, or a negative value for an unconditional write
+     * @param isBlock whether the payload consists of framed events instead of one value
      */
-    record PendingEntry(ByteBuf payload, long expected, Promise<Boolean> result) implements SegmentAppender.Append {
+    record PendingEntry(ByteBuf payload, long expected, boolean isBlock, Promise<Boolean> result)
+            implements SegmentAppender.Append {
         @Override
         public int eventCount() {
             return 1;
@@ -38,11 +41,15 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
 
         @Override
         public int bytes() {
-            return EventFrames.sizeOf(payload);
+            return isBlock ? payload.readableBytes() : EventFrames.sizeOf(payload);
         }
 
         @Override
         public ByteBuf encode(ByteBufAllocator allocator, UUID writerId, long lastNumber, long requestId) {
+            if (isBlock) {
+                return new ConditionalRawAppend(expected, payload, 1)
+                        .encode(allocator, writerId, lastNumber, requestId);
+            }
             if (expected < 0) {
                 return AppendBlockEncoder.encode(allocator, writerId, List.of(payload), lastNumber, requestId);
             }
@@ -78,7 +85,16 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
             return Future.failedFuture(new IllegalArgumentException(
                     "entry size must be at most " + EventFrames.MAX_EVENT + " bytes, got " + payload.length));
         }
-        return executor.run(() -> send(new PendingEntry(Unpooled.wrappedBuffer(payload), expected, Promise.promise())));
+        return executor.run(
+                () -> send(new PendingEntry(Unpooled.wrappedBuffer(payload), expected, false, Promise.promise())));
+    }
+
+    /**
+     * Like {@link #write}, for framed events that are stored atomically. If this fails because the segment is sealed or deleted,
+     * they were not stored.
+     */
+    Future<Boolean> writeBlock(ByteBuf events, long expected) {
+        return executor.run(() -> send(new PendingEntry(events, expected, true, Promise.promise())));
     }
 
     private Future<Boolean> send(PendingEntry entry) {
@@ -111,7 +127,13 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
 
     @Override
     public void onSealed(HeadraceException cause) {
-        onFailed(cause);
+        PendingEntry entry = appender.oldest();
+        onFailed(
+                entry != null && entry.isBlock && appender.isInDoubt()
+                        ? new UnavailableException(
+                                "cannot determine whether events were stored: the response was lost and "
+                                        + cause.getMessage())
+                        : cause);
     }
 
     /**

@@ -7,16 +7,17 @@ import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Caches one delegation token per stream. A token is fetched before a connection is used and is renewed in the second
  * half of its TTL, so that requests never wait for it. Confined to the event loop.
  */
 final class DelegationTokenCache {
-    private static final int MAX_ENTRIES = 4096;
+    /** The approximate heap size of a token and its key. */
+    static final int ENTRY_BYTES = 800;
 
     /** The TTL assumed for tokens without an expiry time. */
     private static final Duration DEFAULT_TTL = Duration.ofMinutes(1);
@@ -38,18 +39,12 @@ final class DelegationTokenCache {
 
     private final Function<SegmentName, Future<String>> source;
 
-    private final Map<String, Token> cache = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Token> eldest) {
-            return size() > MAX_ENTRIES;
-        }
-    };
+    private final Map<String, Token> cache;
 
     /** @param source fetches a token from the controller */
-    DelegationTokenCache(Function<SegmentName, Future<String>> source) {
+    DelegationTokenCache(Function<SegmentName, Future<String>> source, long maxBytes) {
         this.source = source;
+        this.cache = new LruMap<>(maxBytes / ENTRY_BYTES);
     }
 
     private static String streamOf(SegmentName segment) {
@@ -57,10 +52,24 @@ final class DelegationTokenCache {
     }
 
     /** Completes once a valid token for the segment is cached. */
-    Future<Void> ensureToken(SegmentName segment) {
+    private Future<Token> ensureToken(SegmentName segment) {
         Token token = cache.get(streamOf(segment));
-        boolean isValid = token != null && !token.isStale && System.nanoTime() - token.expiryNanos < 0;
-        return isValid ? Future.succeededFuture() : fetch(segment);
+        if (token == null || token.isStale || System.nanoTime() - token.expiryNanos >= 0) {
+            return fetch(segment);
+        }
+        return Future.succeededFuture(token);
+    }
+
+    /** Obtains a token and runs an operation. When the result completes, the token is cached even if it was evicted meanwhile. */
+    <T> Future<T> withToken(SegmentName segment, Supplier<Future<T>> operation) {
+        return ensureToken(segment).compose(token -> operation.get().map(result -> {
+            cache.putIfAbsent(streamOf(segment), token);
+            return result;
+        }));
+    }
+
+    boolean contains(SegmentName segment) {
+        return cache.containsKey(streamOf(segment));
     }
 
     /** Returns the cached token for a segment, or an empty string if none is cached. */
@@ -87,10 +96,11 @@ final class DelegationTokenCache {
         }
     }
 
-    private Future<Void> fetch(SegmentName segment) {
+    private Future<Token> fetch(SegmentName segment) {
         return source.apply(segment).map(text -> {
-            cache.put(streamOf(segment), new Token(text, ttlOf(text)));
-            return null;
+            Token token = new Token(text, ttlOf(text));
+            cache.put(streamOf(segment), token);
+            return token;
         });
     }
 

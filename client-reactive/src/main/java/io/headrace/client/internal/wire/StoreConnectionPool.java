@@ -30,7 +30,6 @@ import io.vertx.core.net.HostAndPort;
 import io.vertx.core.net.NetClient;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -43,7 +42,13 @@ import org.jspecify.annotations.Nullable;
  * closes, so append connections are replaced before reaching that limit.
  */
 public final class StoreConnectionPool {
-    private static final int MAX_CACHED_OWNERS = 4096;
+    /** The heap for cached owners, and again for tokens. An evicted entry costs one controller call. */
+    private static final long CACHE_BYTES =
+            Math.min(8L << 20, Runtime.getRuntime().maxMemory() / 128);
+
+    /** The approximate heap size of a cached owner and its key. */
+    private static final int OWNER_BYTES = 400;
+
     private static final UUID UNUSED_ATTRIBUTE = UUID.fromString("3f6b9d52-1c84-4e07-a5d3-90b7e2c4681f");
 
     /** The number of writers after which a connection is replaced. Matches the Pravega client. */
@@ -90,14 +95,7 @@ public final class StoreConnectionPool {
      * An LRU cache of segment owners. Transaction segments and transient segments for large events share their parent's
      * owner.
      */
-    private final Map<String, HostAndPort> owners = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, HostAndPort> eldest) {
-            return size() > MAX_CACHED_OWNERS;
-        }
-    };
+    private final Map<String, HostAndPort> owners = new LruMap<>(CACHE_BYTES / OWNER_BYTES);
 
     /**
      * Creates an empty pool.
@@ -106,7 +104,7 @@ public final class StoreConnectionPool {
      */
     public StoreConnectionPool(
             ClientLoop loop, NetClient client, StreamMetadataCalls controller, Duration deadline, boolean useTokens) {
-        this.tokens = useTokens ? new DelegationTokenCache(controller::token) : null;
+        this.tokens = useTokens ? new DelegationTokenCache(controller::token, CACHE_BYTES) : null;
         this.loop = loop;
         this.client = client;
         this.controller = controller;
@@ -118,7 +116,12 @@ public final class StoreConnectionPool {
         loop.checkInLoop();
         return tokens == null
                 ? connectToOwner(segment, purpose)
-                : tokens.ensureToken(name(segment)).compose(ready -> connectToOwner(segment, purpose));
+                : tokens.withToken(name(segment), () -> connectToOwner(segment, purpose));
+    }
+
+    /** Returns whether a segment's token has been evicted, so that the next request must call {@link #connect} again. */
+    public boolean lacksToken(String segment) {
+        return tokens != null && !tokens.contains(name(segment));
     }
 
     /** Returns the delegation token for a segment, or an empty string if none is required. */

@@ -5,6 +5,9 @@ import io.headrace.client.Header;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.record.RecordTrailer;
+import io.headrace.codecs.wire.EventFrames;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -30,6 +33,25 @@ public final class RecordEncoder {
         }
         long millis = record.timestamp().map(Instant::toEpochMilli).orElseGet(System::currentTimeMillis);
         return new RecordTrailer(record.isTombstone(), millis, record.keyBytes().orElse(null), headers).encode();
+    }
+
+    /** Encodes records as consecutive events that fit into one append. */
+    public static ByteBuf encodeBlock(List<StreamRecord<byte[]>> records, StreamFormat format) {
+        ByteBuf block = Unpooled.buffer();
+        for (StreamRecord<byte[]> record : records) {
+            if (format == StreamFormat.VALUES) {
+                checkBareValue(record);
+            }
+            byte[] value = record.isTombstone() ? new byte[0] : record.value();
+            byte[] trailer = format == StreamFormat.RECORDS ? trailer(record) : new byte[0];
+            long bytes = (long) block.readableBytes() + EventFrames.HEADER_BYTES + value.length + trailer.length;
+            if (bytes > EventFrames.MAX_EVENT) {
+                throw new IllegalArgumentException("a conditional write must be at most " + EventFrames.MAX_EVENT
+                        + " bytes, got at least " + bytes);
+            }
+            EventFrames.write(block, value, trailer);
+        }
+        return block;
     }
 
     /** Returns the number of bytes that a stream of the given format stores besides the record's value. */

@@ -4,7 +4,6 @@ package io.headrace.client.internal.write;
 import io.headrace.client.ClosedException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.OverloadedException;
-import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
@@ -60,8 +59,8 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     private @Nullable Future<KeyRangeMap<SegmentWriter>> segmentLookup;
 
-    /** Valid once the segments have been fetched. */
-    private StreamFormat format = StreamFormat.VALUES;
+    /** The size of {@link #writers}, for other threads. */
+    private volatile int segmentCount;
 
     private boolean started;
     private final Deque<PendingEvent> unrouted = new ArrayDeque<>();
@@ -85,7 +84,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     /** Creates a non-transactional event writer. */
     public StreamWriter(LoopResources resources, StreamName stream, WriterOptions options) {
-        this(resources, stream, WriteTarget.stream(resources, stream), options, !options.stopOnFailure());
+        this(resources, stream, new EventStreamTarget(resources, stream, options), options, !options.stopOnFailure());
     }
 
     /** Creates a byte stream writer. */
@@ -203,12 +202,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         Future<KeyRangeMap<SegmentWriter>> lookup = segmentLookup;
         if (lookup == null || lookup.isComplete()) {
-            Future<StreamFormat> formatLookup = target.format();
-            lookup = target.segments()
-                    .compose(current -> formatLookup.map(found -> {
-                        format = found;
-                        return initRoutes(current);
-                    }));
+            lookup = target.segments().map(this::initRoutes);
             segmentLookup = lookup;
         }
         return lookup;
@@ -221,6 +215,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         KeyRangeMap<SegmentWriter> routes = KeyRangeMap.of(current, segment -> writer(segment.id()));
         keySpace = routes;
+        segmentCount = writers.size();
         for (PendingEvent event = unrouted.poll(); event != null; event = unrouted.poll()) {
             accept(event);
         }
@@ -260,7 +255,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     /** Routes a new event. If the stream's format cannot store it, only that event fails. */
     private void accept(PendingEvent event) {
         IllegalArgumentException error =
-                keySpace == null ? null : event.applyFormat(stream, format, target.maxEventBytes());
+                keySpace == null ? null : event.applyFormat(stream, target.format(), target.maxEventBytes());
         if (error == null) {
             route(event);
         } else {
@@ -323,6 +318,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
             return;
         }
         routes.replace(sealed, successors, segment -> writer(segment.id()));
+        segmentCount = writers.size();
         sealed.takeAll().forEach(this::route);
         flushDirtyWriters();
     }
@@ -337,6 +333,11 @@ public final class StreamWriter implements SegmentWriter.Owner {
     /** Returns the number of events that have become durable. Thread-safe. */
     public long durableCount() {
         return durableCount.get();
+    }
+
+    /** Returns the number of segments for which the writer keeps state. Thread-safe. */
+    public int segmentCount() {
+        return segmentCount;
     }
 
     @Override
@@ -359,6 +360,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
             return;
         }
         writers.values().forEach(SegmentWriter::close);
+        stopTimeoutChecks();
         List<Promise<Void>> waiting = List.copyOf(drainWaiters);
         drainWaiters.clear();
         HeadraceException error = failure;
@@ -420,10 +422,21 @@ public final class StreamWriter implements SegmentWriter.Owner {
         }
         scheduleTimeoutCheck();
         if (timeoutTimer == null && closeHook != null) {
-            closeHook.cancel();
-            closeHook = null;
+            stopTimeoutChecks();
             // Release the connections, since a retired connection cannot close while it is in use.
             writers.values().forEach(SegmentWriter::disconnect);
+        }
+    }
+
+    /** Removes the event loop's references to this writer. */
+    private void stopTimeoutChecks() {
+        if (timeoutTimer != null) {
+            timeoutTimer.cancel();
+            timeoutTimer = null;
+        }
+        if (closeHook != null) {
+            closeHook.cancel();
+            closeHook = null;
         }
     }
 }

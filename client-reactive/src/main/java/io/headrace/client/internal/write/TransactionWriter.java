@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
@@ -54,12 +55,16 @@ public final class TransactionWriter {
         TransactionCalls calls = new TransactionCalls(resources.controller());
         return openWriter(
                 resources,
-                () -> {
+                () -> new WritableStreamResolver(resources, stream, options).withCreation(() -> {
                     Future<StreamFormat> format = resources.streams().format(stream);
                     return calls.begin(stream, options.lease())
-                            .compose(started -> format.map(
-                                    found -> new TransactionWriter(resources, calls, stream, started, found, options)));
-                },
+                            // The format lookup fails if it preceded another writer's creation of the stream.
+                            .compose(started -> format.recover(cause -> cause instanceof NotFoundException
+                                            ? resources.streams().format(stream)
+                                            : format)
+                                    .map(found ->
+                                            new TransactionWriter(resources, calls, stream, started, found, options)));
+                }),
                 TransactionWriter::abandon);
     }
 

@@ -7,10 +7,8 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
-import io.headrace.client.spi.Successor;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
@@ -23,9 +21,9 @@ interface WriteTarget {
     /** Fetches the initial segments. The result is empty if the target no longer accepts writes. */
     Future<List<StreamSegment>> segments();
 
-    /** Fetches the format in which events are stored. */
-    default Future<StreamFormat> format() {
-        return Future.succeededFuture(StreamFormat.VALUES);
+    /** Returns the format in which events are stored. Valid once {@link #segments} has completed. */
+    default StreamFormat format() {
+        return StreamFormat.VALUES;
     }
 
     /** Returns the maximum size of an event's value and metadata, in bytes. */
@@ -42,48 +40,12 @@ interface WriteTarget {
     /** Creates the exception for writes to a target that no longer accepts them. */
     HeadraceException notWritableError();
 
-    static WriteTarget stream(LoopResources resources, StreamName stream) {
-        return new WriteTarget() {
-            @Override
-            public Future<List<StreamSegment>> segments() {
-                return resources.streams().currentSegments(stream);
-            }
-
-            @Override
-            public Future<StreamFormat> format() {
-                return resources.streams().format(stream);
-            }
-
-            @Override
-            public String nameOf(long segmentId) {
-                return SegmentOperations.nameOf(stream, segmentId);
-            }
-
-            @Override
-            public Future<List<StreamSegment>> successors(long segmentId) {
-                // The keys of an expired segment have nothing in flight elsewhere, so they can skip to the current
-                // segments.
-                return resources
-                        .streams()
-                        .successors(stream, segmentId)
-                        .map(all -> all.stream().map(Successor::segment).toList())
-                        .recover(
-                                cause -> cause instanceof TruncatedException ? segments() : Future.failedFuture(cause));
-            }
-
-            @Override
-            public HeadraceException notWritableError() {
-                return new SealedException("stream " + stream + " is sealed");
-            }
-        };
-    }
-
     /**
      * Creates a target for the single segment of a byte stream, which ends when that segment is sealed. The segment
      * lookup fails with {@link ConflictException} if the stream has several segments.
      */
     static WriteTarget bytes(LoopResources resources, StreamName stream) {
-        WriteTarget delegate = stream(resources, stream);
+
         return new WriteTarget() {
             @Override
             public Future<List<StreamSegment>> segments() {
@@ -92,7 +54,7 @@ interface WriteTarget {
 
             @Override
             public String nameOf(long segmentId) {
-                return delegate.nameOf(segmentId);
+                return SegmentOperations.nameOf(stream, segmentId);
             }
 
             @Override
@@ -107,7 +69,7 @@ interface WriteTarget {
 
             @Override
             public HeadraceException notWritableError() {
-                return delegate.notWritableError();
+                return new SealedException("stream " + stream + " is sealed");
             }
         };
     }
@@ -124,8 +86,8 @@ interface WriteTarget {
             }
 
             @Override
-            public Future<StreamFormat> format() {
-                return Future.succeededFuture(format);
+            public StreamFormat format() {
+                return format;
             }
 
             @Override

@@ -9,6 +9,9 @@
  * <p>An event is serialized on the caller's thread. Its key, timestamp and headers are encoded on the loop, once the
  * stream's format is known. Its offset follows from the segment length in the acknowledgement, or from a search by
  * {@code AppendLocator} if the acknowledgement is lost.
+ *
+ * <p>A writer that finds its stream missing or sealed asks for its creation ({@code WritableStreamResolver}). The server
+ * decides, and waits for a deletion in progress. Events are resent to the new stream only if the old one did not store them.
  */
 @NullMarked
 package io.headrace.client.internal.write;

@@ -2,6 +2,8 @@
 package io.headrace.server.cli;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.ScopeConfiguration;
+import io.headrace.client.admin.ScopeDescription;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ErrorAdvisor;
@@ -16,7 +18,7 @@ import picocli.CommandLine.Parameters;
 /** Implements the {@code headrace scope} commands. */
 @Command(
         name = "scope",
-        description = "Creates, lists and deletes scopes (namespaces for streams).",
+        description = "Creates, configures and deletes scopes (namespaces for streams).",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class ScopeCommands {
@@ -57,6 +59,45 @@ final class ScopeCommands {
                                 .map(scope -> new OutputRow().with("scope", scope))
                                 .blockingIterable(),
                         "no scopes found; create one with: headrace scope create NAME"));
+    }
+
+    @Command(name = "describe", description = "Shows a scope's settings and its number of streams.")
+    static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
+            throws InterruptedException {
+        connection.run(CommandSubject.scope(scope), session -> {
+            ScopeDescription found =
+                    session.administration().describeScope(scope).blockingGet();
+            session.printer()
+                    .show(ScopeConfigOptions.addTo(
+                            new OutputRow().with("scope", scope).with("streams", found.streams()),
+                            found.configuration()));
+        });
+    }
+
+    @Command(
+            name = "update",
+            description = {
+                "Updates scope settings. Omitted settings remain unchanged.",
+                "Stream settings, such as --retention, apply to the streams that appends create from now on."
+            })
+    static void update(
+            @Mixin ServerOptions connection,
+            @Parameters(paramLabel = "SCOPE") String scope,
+            @Mixin ScopeConfigOptions settings)
+            throws InterruptedException {
+        if (settings.isEmpty()) {
+            throw CommandException.badUsage(
+                    "specify at least one setting, such as --create-on-append; see headrace scope update --help");
+        }
+        connection.run(CommandSubject.scope(scope), session -> {
+            ScopeConfiguration next = settings.applyTo(
+                    session.administration().describeScope(scope).blockingGet().configuration());
+            session.administration().configureScope(scope, next).blockingAwait();
+            session.printer()
+                    .printResult(
+                            ScopeConfigOptions.addTo(new OutputRow().with("scope", scope), next),
+                            "updated scope " + scope);
+        });
     }
 
     @Command(name = "delete", description = "Deletes a scope.")

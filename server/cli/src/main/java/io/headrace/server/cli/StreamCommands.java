@@ -10,6 +10,7 @@ import io.headrace.client.StreamName;
 import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.spi.admin.ManualScaler;
+import io.headrace.codecs.name.NameRange;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
@@ -65,17 +66,29 @@ final class StreamCommands {
             @Option(names = "--tag", paramLabel = "TAG", description = "Lists only streams with this tag.") @Nullable
                     String tag,
             @Option(
+                            names = "--prefix",
+                            paramLabel = "TEXT",
+                            defaultValue = "",
+                            description = "Lists only streams whose names start with this text.")
+                    String prefix,
+            @Option(
                             names = {"-a", "--all"},
                             description = "Includes system streams.")
                     boolean all)
             throws InterruptedException {
         connection.run(CommandSubject.scope(scope), session -> {
-            Flowable<StreamName> streams = tag == null
-                    ? session.administration().streams(scope)
-                    : session.administration().streamsWithTag(scope, tag);
+            NameRange range = all ? new NameRange(prefix, true) : NameRange.of(prefix);
+            Flowable<StreamName> streams;
+            if (tag != null) {
+                streams = session.administration().streamsWithTag(scope, tag);
+            } else if (range.equals(NameRange.ALL)) {
+                streams = session.administration().streams(scope);
+            } else {
+                streams = session.administration().streamsWithPrefix(scope, prefix);
+            }
             session.printer()
                     .list(
-                            streams.filter(stream -> all || !stream.name().startsWith("_"))
+                            streams.filter(stream -> range.contains(stream.name()))
                                     .map(stream -> new OutputRow().with("stream", stream))
                                     .blockingIterable(),
                             "no matching streams; create one with: headrace stream create " + scope + "/NAME");

@@ -6,10 +6,12 @@ import io.headrace.client.FailurePolicy;
 import io.headrace.client.HandlerException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
+import io.headrace.client.PositionConflictException;
 import io.headrace.client.RetryPolicy;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.formats.EventJson;
+import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadRequest;
@@ -32,8 +34,8 @@ public final class SocketMessage {
     private static final String DELAY = "delayMillis";
     private static final Duration MAX_WAIT = Duration.ofDays(1);
     private static final String EVENTS = "events";
-    private static final Set<String> BATCH_FIELDS =
-            Set.of("op", "id", "stream", EVENTS, "producer", "sequence", "transaction", "locations");
+    private static final Set<String> BATCH_FIELDS = Set.of(
+            "op", "id", "stream", EVENTS, "producer", "sequence", "transaction", "locations", ExpectedPosition.FIELD);
     private static final int MAX_BATCH_EVENTS = 1_000;
     private static final int MAX_ID_LENGTH = 64;
     private static final int MIN_SESSION_SECONDS = 2;
@@ -169,6 +171,17 @@ public final class SocketMessage {
             throw body.badField(EVENTS, "must have 1 to " + MAX_BATCH_EVENTS + " elements, got " + envelopes.size());
         }
         return envelopes.stream().map(EventJson::parseEnvelope).toList();
+    }
+
+    public boolean hasExpectedPosition() {
+        return body.has(ExpectedPosition.FIELD);
+    }
+
+    public ExpectedPosition expectedPosition() {
+        if (hasProducer() || body.has("transaction") || wantsLocations()) {
+            throw body.badField(ExpectedPosition.FIELD, "cannot be combined with producer, transaction or locations");
+        }
+        return ExpectedPosition.parse(stream(), body.text(ExpectedPosition.FIELD));
     }
 
     public boolean hasProducer() {
@@ -345,6 +358,15 @@ public final class SocketMessage {
                 .put("status", 409)
                 .put("field", "sequence")
                 .put("last", cause.last())
+                .put("detail", cause.getMessage());
+    }
+
+    /** Creates an error response that includes the end of the stream. */
+    public static JsonObject errorResponse(String id, PositionConflictException cause) {
+        return response("error", id)
+                .put("status", 409)
+                .put("field", ExpectedPosition.FIELD)
+                .mergeIn(ExpectedPosition.toJson(cause.actual()))
                 .put("detail", cause.getMessage());
     }
 }

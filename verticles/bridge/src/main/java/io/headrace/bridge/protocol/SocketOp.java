@@ -16,7 +16,7 @@ public enum SocketOp {
     PUBLISH(
             1,
             "publish",
-            "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events locations"),
+            "stream key keyBase64 timestamp headers tombstone producer sequence transaction text base64 events locations expected"),
     SUBSCRIBE(2, "subscribe", "stream from permits key keyBase64 header caughtUp positions"),
     PERMIT(3, "permit", "permits"),
     UNSUBSCRIBE(4, "unsubscribe", ""),

@@ -5,24 +5,26 @@ import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.RecreatedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamCreator;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
 import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
+import io.headrace.formats.ExpectedPosition;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -34,59 +36,74 @@ public final class GatewayPublisher {
     /** Approximate memory overhead per event, for intermediate objects and the response. */
     public static final int EVENT_OVERHEAD = 512;
 
-    /** Above this number, the least recently used writers are closed. */
-    private static final int MAX_WRITERS = 1_024;
-
-    private static final class CachedWriter {
-        final EventWriter<byte[]> writer;
-        int inFlight;
-
-        CachedWriter(EventWriter<byte[]> writer) {
-            this.writer = writer;
-        }
-    }
+    private static final long MAX_CACHE_BYTES = 32L << 20;
 
     private final HeadraceClient client;
     private final Context context;
     private final WriterOptions options;
-    private final Map<StreamName, CachedWriter> writers = new LinkedHashMap<>(16, 0.75f, true);
+    private final WriterCache writers;
 
-    /** @param maxBytesInFlight the limit on in-flight bytes across all streams */
-    public GatewayPublisher(HeadraceClient client, Context context, long maxBytesInFlight) {
+    /**
+     * @param maxBytesInFlight the limit on in-flight bytes across all streams
+     * @param cacheBytes the heap for idle writers
+     */
+    public GatewayPublisher(HeadraceClient client, Context context, long maxBytesInFlight, long cacheBytes) {
         this.client = client;
         this.context = context;
         // Leave headroom, because the writer also counts event headers.
         this.options = WriterOptions.defaults()
                 .withMaxBytesInFlight(2 * maxBytesInFlight)
                 .withDeadline(PeerLimits.CALL_TIMEOUT)
-                .withStopOnFailure(true);
+                .withStopOnFailure(true)
+                .withCreator(StreamCreator.NEVER);
+        this.writers = new WriterCache(client, context, options, cacheBytes);
+    }
+
+    /** Returns the cache size for each of several publishers, which together may use an eighth of the heap. */
+    public static long cacheBytes(int instances) {
+        return Math.min(MAX_CACHE_BYTES, Runtime.getRuntime().maxMemory() / 8 / instances);
+    }
+
+    /** Returns whether publishing to a stream would reuse a writer. */
+    public boolean hasWriter(StreamName stream) {
+        return writers.contains(stream);
     }
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */
-    public Future<WriteResult> publish(StreamName stream, StreamRecord<byte[]> event) {
-        return withWriter(stream, writer -> writer.write(event));
+    public Future<WriteResult> publish(StreamName stream, StreamCreator creator, StreamRecord<byte[]> event) {
+        return withWriter(stream, creator, writer -> writer.write(event));
     }
 
     /** Publishes several events, and returns to the event loop only once, when all are durable. */
-    public Future<List<WriteResult>> publishBatch(StreamName stream, List<StreamRecord<byte[]>> events) {
-        return withWriter(stream, writer -> writer.writeBatch(events));
+    public Future<List<WriteResult>> publishBatch(
+            StreamName stream, StreamCreator creator, List<StreamRecord<byte[]>> events) {
+        return withWriter(stream, creator, writer -> writer.writeBatch(events));
     }
 
-    private <R> Future<R> withWriter(StreamName stream, Function<EventWriter<byte[]>, Single<R>> write) {
-        CachedWriter cached = writers.computeIfAbsent(
-                stream, name -> new CachedWriter(client.writer(name, Serializers.bytes(), options)));
-        cached.inFlight++;
-        closeEldest();
+    /** Publishes events atomically if the stream ends as expected. Completes with the fields of the response. */
+    public Future<JsonObject> publishAt(
+            ExpectedPosition expected, StreamCreator creator, List<StreamRecord<byte[]>> events) {
+        WriterCache.Entry cached = writers.acquire(expected.stream(), creator);
+        StreamCut end = expected.end();
+        return RxFutureAdapter.toFuture(
+                        context, end == null ? cached.writer.writeFirst(events) : cached.writer.writeAt(end, events))
+                .andThen(done -> writers.release(cached, creator))
+                .map(position -> JsonObject.of("events", events.size()).mergeIn(ExpectedPosition.toJson(position)));
+    }
+
+    private <R> Future<R> withWriter(
+            StreamName stream, StreamCreator creator, Function<EventWriter<byte[]>, Single<R>> write) {
+        WriterCache.Entry cached = writers.acquire(stream, creator);
         return RxFutureAdapter.toFuture(context, write.apply(cached.writer))
-                .onComplete(done -> cached.inFlight--)
+                .onComplete(done -> writers.release(cached, creator))
                 .recover(failure -> {
                     if (!(failure instanceof OverloadedException || failure instanceof IllegalArgumentException)) {
                         // A writer rejects all events after a failed write, so replace it.
-                        boolean isOnlyWrite = writers.remove(stream, cached) && cached.inFlight == 0;
+                        boolean isOnlyWrite = writers.discard(cached) && cached.isIdle();
                         // The peer knows nothing of the cached writer. With other writes, a retry could change their
                         // order.
                         if (isOnlyWrite && failure instanceof RecreatedException) {
-                            return withWriter(stream, write);
+                            return withWriter(stream, creator, write);
                         }
                     }
                     return Future.failedFuture(failure);
@@ -98,16 +115,29 @@ public final class GatewayPublisher {
                 context, client.administration().configuration(stream).map(StreamConfiguration::format));
     }
 
+    /** Returns the format of a stream that is about to be written to, creating the stream if possible. */
+    public Future<StreamFormat> formatForWrite(StreamName stream, StreamCreator creator) {
+        return format(stream)
+                .recover(cause -> cause instanceof NotFoundException
+                        ? RxFutureAdapter.toFuture(
+                                        context,
+                                        creator.create(stream)
+                                                .onErrorComplete(NotFoundException.class::isInstance)
+                                                .toSingleDefault(stream))
+                                .compose(this::format)
+                        : Future.failedFuture(cause));
+    }
+
     /** Begins a transaction. */
-    public Future<Transaction<byte[]>> begin(StreamName stream, Duration lease) {
+    public Future<Transaction<byte[]>> begin(StreamName stream, Duration lease, StreamCreator creator) {
         return RxFutureAdapter.toFuture(
-                context, transactionalWriter(stream, lease).begin());
+                context, transactionalWriter(stream, lease, creator).begin());
     }
 
     /** Resumes a transaction started on another connection. */
     public Future<Transaction<byte[]>> resume(StreamName stream, UUID transaction, Duration lease) {
         return RxFutureAdapter.toFuture(
-                context, transactionalWriter(stream, lease).resume(transaction));
+                context, transactionalWriter(stream, lease, StreamCreator.NEVER).resume(transaction));
     }
 
     /** Returns the current status of a transaction. */
@@ -119,30 +149,13 @@ public final class GatewayPublisher {
                         .flatMap(found -> found.release().andThen(found.status())));
     }
 
-    private EventWriter<byte[]> transactionalWriter(StreamName stream, Duration lease) {
-        return client.writer(stream, Serializers.bytes(), options.withLease(lease));
+    private EventWriter<byte[]> transactionalWriter(StreamName stream, Duration lease, StreamCreator creator) {
+        return client.writer(
+                stream, Serializers.bytes(), options.withLease(lease).withCreator(creator));
     }
 
     /** Closes all writers once their events are durable. */
     public void close() {
-        for (CachedWriter cached : writers.values()) {
-            var unused = cached.writer.close().onErrorComplete().subscribe();
-        }
-        writers.clear();
-    }
-
-    /**
-     * Closes the least recently used writers above the limit. Writers with events in flight are kept, because a new
-     * writer could reorder events with the same key.
-     */
-    private void closeEldest() {
-        for (Iterator<CachedWriter> iterator = writers.values().iterator();
-                writers.size() > MAX_WRITERS && iterator.hasNext(); ) {
-            CachedWriter eldest = iterator.next();
-            if (eldest.inFlight == 0) {
-                iterator.remove();
-                var unused = eldest.writer.close().onErrorComplete().subscribe();
-            }
-        }
+        writers.close();
     }
 }

@@ -8,6 +8,7 @@ import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
@@ -18,10 +19,12 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +60,11 @@ public final class ProducerRegistry {
     public interface Owner {
         /** Called when another connection takes over a producer. */
         void onTakenOver(Name name);
+
+        /** Returns what creates a missing stream for this connection. */
+        default StreamCreator creator() {
+            return StreamCreator.NEVER;
+        }
     }
 
     private static final class ProducerState {
@@ -106,7 +114,20 @@ public final class ProducerRegistry {
     /** Least recently used first. */
     private final Map<Name, ProducerState> open = new LinkedHashMap<>(16, 0.75f, true);
 
+    /**
+     * Evicted producers that a connection still owns, without their writers. Forgetting the owner would hide a takeover, and its
+     * next events would be discarded as duplicates. Bounded by the limit on producers per connection.
+     */
+    private final Map<Name, ProducerState> evicted = new HashMap<>();
+
+    private final int maxOpen;
+
     public ProducerRegistry(HeadraceClient client, Context context, long maxBytesInFlight) {
+        this(client, context, maxBytesInFlight, MAX_OPEN);
+    }
+
+    ProducerRegistry(HeadraceClient client, Context context, long maxBytesInFlight, int maxOpen) {
+        this.maxOpen = maxOpen;
         this.client = client;
         this.context = context;
         this.options = WriterOptions.defaults().withMaxBytesInFlight(2 * maxBytesInFlight);
@@ -115,7 +136,7 @@ public final class ProducerRegistry {
     /** Assigns a producer to {@code owner} and returns its last stored sequence number. */
     public Future<Long> lastSequence(Name name, Owner owner) {
         ProducerState state = acquire(name, owner);
-        return withWriter(name, state, NumberedWriter::last).map(last -> {
+        return withWriter(name, state, owner.creator(), NumberedWriter::last).map(last -> {
             if (state.owner == owner) {
                 state.last = Math.max(state.last, last);
                 state.confirm();
@@ -125,10 +146,10 @@ public final class ProducerRegistry {
     }
 
     /** Like {@link #lastSequence}, without a connection. Uses a new writer, because a shared one may be outdated. */
-    public Future<Long> lastSequenceForRequest(Name name) {
+    public Future<Long> lastSequenceForRequest(Name name, StreamCreator creator) {
         ProducerState state = acquire(name, REQUESTS);
         state.closeWriter();
-        return withWriter(name, state, NumberedWriter::last);
+        return withWriter(name, state, creator, NumberedWriter::last);
     }
 
     /** Publishes an event. Completes once it is durable. */
@@ -153,7 +174,7 @@ public final class ProducerRegistry {
         ProducerState state = acquire(name, owner);
         long submitted = state.last;
         state.last = Math.max(submitted, first + count - 1);
-        Future<List<WriteResult>> written = withWriter(name, state, operation);
+        Future<List<WriteResult>> written = withWriter(name, state, owner.creator(), operation);
         boolean isReopened = state.confirmedBy != 0 && state.confirmedBy != state.writers;
         return written.compose(results -> {
             List<Boolean> areDuplicates =
@@ -175,12 +196,13 @@ public final class ProducerRegistry {
      * Publishes a batch that belongs to no connection. Consecutive requests share a writer. That writer is outdated if
      * the event bus bridge or another node has handled a request in between, in which case the batch is repeated with a new one.
      */
-    public Future<List<WriteResult>> publishRequest(Name name, long first, List<StreamRecord<byte[]>> events) {
+    public Future<List<WriteResult>> publishRequest(
+            Name name, StreamCreator creator, long first, List<StreamRecord<byte[]>> events) {
         ProducerState state = acquire(name, REQUESTS);
         NumberedWriter<byte[]> reused = state.writer;
         Function<NumberedWriter<byte[]>, Single<List<WriteResult>>> operation =
                 writer -> writer.writeBatch(first, events);
-        return withWriter(name, state, operation)
+        return withWriter(name, state, creator, operation)
                 .recover(cause -> {
                     boolean mayBeOutdated = cause instanceof OutOfSequenceException
                             || cause instanceof ConflictException
@@ -191,7 +213,7 @@ public final class ProducerRegistry {
                     if (state.writer == reused) {
                         state.closeWriter();
                     }
-                    return withWriter(name, acquire(name, REQUESTS), operation);
+                    return withWriter(name, acquire(name, REQUESTS), creator, operation);
                 })
                 // An earlier attempt of the same request may still be running elsewhere.
                 .recover(cause -> Future.failedFuture(
@@ -203,10 +225,14 @@ public final class ProducerRegistry {
     }
 
     private <R> Future<R> withWriter(
-            Name name, ProducerState state, Function<NumberedWriter<byte[]>, Single<R>> operation) {
+            Name name,
+            ProducerState state,
+            StreamCreator creator,
+            Function<NumberedWriter<byte[]>, Single<R>> operation) {
         NumberedWriter<byte[]> writer = state.writer;
         if (writer == null) {
-            writer = client.numberedWriter(name.stream, name.producer, Serializers.bytes(), options);
+            writer = client.numberedWriter(
+                    name.stream, name.producer, Serializers.bytes(), options.withCreator(creator));
             state.writer = writer;
             state.writers++;
         }
@@ -231,10 +257,10 @@ public final class ProducerRegistry {
     private ProducerState acquire(Name name, Owner owner) {
         ProducerState state = open.get(name);
         if (state == null) {
-            if (open.size() >= MAX_OPEN && !evictEldest()) {
-                throw new ProblemException(429, "limit of " + MAX_OPEN + " producers reached; retry later");
+            if (open.size() >= maxOpen && !evictEldest()) {
+                throw new ProblemException(429, "limit of " + maxOpen + " producers reached; retry later");
             }
-            state = new ProducerState();
+            state = Objects.requireNonNullElseGet(evicted.remove(name), ProducerState::new);
             open.put(name, state);
         }
         if (state.owner != owner) {
@@ -281,6 +307,10 @@ public final class ProducerRegistry {
     /** Releases the producers of a closed connection. */
     void releaseAll(Owner owner, Collection<Name> names) {
         for (Name name : names) {
+            ProducerState dormant = evicted.get(name);
+            if (dormant != null && dormant.owner == owner) {
+                evicted.remove(name);
+            }
             ProducerState state = open.get(name);
             if (state != null && state.owner == owner) {
                 state.owner = null;
@@ -292,6 +322,7 @@ public final class ProducerRegistry {
     public void close() {
         open.values().forEach(ProducerState::closeWriter);
         open.clear();
+        evicted.clear();
     }
 
     /** Closes idle writers. Called periodically. */
@@ -307,10 +338,14 @@ public final class ProducerRegistry {
 
     /** Evicts the least recently used producer with no calls in flight. Returns false if all producers are busy. */
     private boolean evictEldest() {
-        for (Iterator<ProducerState> iterator = open.values().iterator(); iterator.hasNext(); ) {
-            ProducerState candidate = iterator.next();
+        for (Iterator<Map.Entry<Name, ProducerState>> iterator = open.entrySet().iterator(); iterator.hasNext(); ) {
+            Map.Entry<Name, ProducerState> eldest = iterator.next();
+            ProducerState candidate = eldest.getValue();
             if (candidate.inFlight == 0) {
                 candidate.closeWriter();
+                if (candidate.owner != null && candidate.owner != REQUESTS) {
+                    evicted.put(eldest.getKey(), candidate);
+                }
                 iterator.remove();
                 return true;
             }

@@ -9,6 +9,7 @@ import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.formats.ProblemException;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,7 +97,7 @@ final class ProducerRegistryTest {
 
     private List<Boolean> request(ProducerRegistry registry, int first, int count) throws Exception {
         return callOnContext(() -> registry.publishRequest(
-                        NAME, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1})))
+                        NAME, StreamCreator.NEVER, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1})))
                 .map(results ->
                         results.stream().map(result -> !result.isDuplicate()).toList()));
     }
@@ -180,5 +182,17 @@ final class ProducerRegistryTest {
                 .hasStackTraceContaining("taken over")
                 .hasStackTraceContaining(ProblemException.class.getSimpleName());
         assertThat(lost).containsExactly(NAME);
+    }
+
+    @Test
+    void notifiesOwnerOfTakeoverAfterEviction() throws Exception {
+        ProducerRegistry small = new ProducerRegistry(client, context, 1 << 20, 1);
+        AtomicBoolean isTakenOver = new AtomicBoolean();
+        publish(small, name -> isTakenOver.set(true), 1);
+        callOnContext(() -> small.lastSequence(new ProducerRegistry.Name(NAME.stream(), "other"), name -> {}));
+
+        publish(small, name -> {}, 2);
+
+        assertThat(isTakenOver).isTrue();
     }
 }

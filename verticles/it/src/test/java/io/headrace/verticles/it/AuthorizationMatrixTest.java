@@ -15,6 +15,7 @@ import io.headrace.client.KeyValueTable;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.RejectedException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
@@ -44,6 +45,7 @@ import io.vertx.core.http.WebSocketConnectOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemTrustOptions;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,6 +59,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,10 +80,13 @@ final class AuthorizationMatrixTest {
     private static final List<Role> ROLES = List.of(
             new Role("guest", Level.READ, List.of()),
             new Role("reader", Level.READ, List.of("/scope:s/stream:*", "/scope:s/key-value-table:*")),
-            new Role("writer", Level.READ_UPDATE, List.of("/scope:s/stream:*", "/scope:s/key-value-table:*")),
+            new Role(
+                    "writer",
+                    Level.READ_UPDATE,
+                    List.of("/scope:auto/stream:*", "/scope:s/stream:*", "/scope:s/key-value-table:*")),
             new Role("member", Level.READ, List.of("/scope:s", "/scope:s/reader-group:*", "/scope:s/stream:t")),
             new Role("outsider", Level.READ, List.of("/scope:s", "/scope:s/reader-group:*")),
-            new Role("creator", Level.READ_UPDATE, List.of("/scope:s")),
+            new Role("creator", Level.READ_UPDATE, List.of("/scope:auto", "/scope:s")),
             new Role(ADMIN, Level.READ_UPDATE, List.of("*")));
 
     /** @param status makes the request as a user, and returns the equivalent HTTP status */
@@ -103,6 +109,9 @@ final class AuthorizationMatrixTest {
                 accounts.grant(role.name, "prn::" + resource, role.level);
             }
         }
+        accounts.add("limited", "limited");
+        accounts.grant("limited", "prn::*", Level.READ_UPDATE);
+        Files.writeString(directory.resolve("quotas"), "limited: streams=1\n");
         server = StandaloneServer.start(Settings.resolve(
                 Map.of(
                         "data",
@@ -163,6 +172,13 @@ final class AuthorizationMatrixTest {
                                 "admin",
                                 rpc(client -> client.administration().deleteScope("missing")),
                                 http("DELETE", "/missing", "")),
+                        allows(
+                                Operation.CONFIGURE_SCOPE,
+                                "admin",
+                                rpc(client -> client.administration()
+                                        .configureScope("s", ScopeConfiguration.defaults())
+                                        .toSingleDefault(true)),
+                                http("PUT", "/s/settings", "{}")),
                         allows(
                                 Operation.READ_SCOPE,
                                 "member outsider creator admin",
@@ -288,6 +304,41 @@ final class AuthorizationMatrixTest {
                                 rpc(client -> client.administration().deleteTable(new TableName("s", "missing"))),
                                 http("DELETE", "/s/kvtables/missing", "")))
                 .flatMap(tests -> tests);
+    }
+
+    @Test
+    void createsOnAppendOnlyWithBothPermissionsAndWithinQuota() throws Exception {
+        Administration admin = client(ADMIN).administration();
+        admin.createScope("auto").blockingGet();
+        admin.configureScope("auto", ScopeConfiguration.defaults().withCreateOnAppend(ONE_SEGMENT))
+                .blockingAwait();
+        admin.createStreamOnAppend(StreamName.of("auto/first")).blockingAwait();
+
+        for (Attempt attempt : List.of(
+                rpc(client -> client.writer(StreamName.of("auto/a"), Serializers.utf8())
+                        .write("e")),
+                http("POST", "/auto/streams/b/events", "{}"),
+                http("POST", "/auto/streams/c/events?producer=p&sequence=1", "{}"),
+                socket("{'op':'publish','stream':'auto/d','text':'e'}"),
+                socket("{'op':'producer','stream':'auto/e','producer':'p'}"),
+                socket("{'op':'begin','stream':'auto/f'}"),
+                bridge("append", "{'stream':'auto/g','events':[{'text':'e'}]}"))) {
+            for (String user : List.of("writer", "creator", "limited")) {
+                assertThat(attempt.status.apply(user).await(HANG_SECONDS, TimeUnit.SECONDS))
+                        .as("%s over %s", user, attempt.protocol)
+                        .isEqualTo(403);
+            }
+            for (String user : List.of(ADMIN, "writer", "limited")) {
+                assertThat(attempt.status.apply(user).await(HANG_SECONDS, TimeUnit.SECONDS))
+                        .as("%s over %s", user, attempt.protocol)
+                        .isIn(200, 201);
+            }
+        }
+        assertThat(http("POST", "/s/streams/missing/events", "{}")
+                        .status
+                        .apply("writer")
+                        .await(HANG_SECONDS, TimeUnit.SECONDS))
+                .isEqualTo(404);
     }
 
     private Stream<DynamicTest> allows(Operation operation, String roles, Attempt... attempts) {

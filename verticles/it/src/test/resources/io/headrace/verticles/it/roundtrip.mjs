@@ -65,4 +65,25 @@ for (const count of [50, 100, 150]) {
 assert.deepEqual(applied, texts.slice(0, 150))
 
 await assert.rejects(client.subscribe(`${scope}/missing`).next(), { status: 404 })
+
+const api = (method, path, body) =>
+  fetch(new URL(`/v1/scopes/${scope}/${path}`, url), {
+    method,
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify(body)
+  })
+await api('PUT', 'settings', { createOnAppend: { scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 1 } } })
+const order = `${scope}/order-1`
+const position = await client.append(order, ['placed', 'paid'], { expected: 'new' })
+await assert.rejects(client.append(order, ['placed'], { expected: 'new' }), { status: 409, position })
+const history = client.subscribe(order, { from: 'earliest' })
+await take(history, 2)
+await client.append(order, ['shipped'], { expected: history.position })
+
+const device = client.producer(`${scope}/device-1`)
+await device.publish('before')
+await api('PUT', 'streams/device-1/state', { streamState: 'SEALED' })
+await api('DELETE', 'streams/device-1')
+assert.equal((await device.publish('after')).offset, 0)
+await device.close()
 console.log('passed')

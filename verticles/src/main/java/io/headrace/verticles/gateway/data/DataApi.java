@@ -83,7 +83,8 @@ public final class DataApi implements SocketEnvironment {
         this.client = client;
         this.context = context;
         this.options = node.instanceOptions();
-        this.publisher = new GatewayPublisher(client, context, options.maxBytesInFlight());
+        this.publisher = new GatewayPublisher(
+                client, context, options.maxBytesInFlight(), GatewayPublisher.cacheBytes(node.instances()));
         this.largeEvents = new LargeEventFetcher(
                 client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
         this.reader = new GatewayReader(client, context, largeEvents, options.maxBytesInFlight());
@@ -114,7 +115,7 @@ public final class DataApi implements SocketEnvironment {
                 .handler(api.auth::authenticateUpgrade)
                 .handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
-        new EventRoutes(api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
+        new EventRoutes(api.auth, api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
         new SegmentRoutes(client, api.context, options.clock()).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, node.replayPermits).mount(router);
@@ -217,7 +218,7 @@ public final class DataApi implements SocketEnvironment {
     }
 
     @Override
-    public SocketPublishHandler newPublishHandler(SocketPeer peer) {
-        return new SocketPublishHandler(peer, context, publisher, producers, budget);
+    public SocketPublishHandler newPublishHandler(SocketPeer peer, SocketAccessFilter access) {
+        return new SocketPublishHandler(peer, access, context, publisher, producers, budget);
     }
 }

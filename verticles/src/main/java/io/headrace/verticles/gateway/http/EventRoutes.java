@@ -7,10 +7,13 @@ import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.bridge.publish.PublishResult;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
+import io.headrace.client.PositionConflictException;
 import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.formats.EventJson;
+import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.JsonKeyExtractor;
@@ -20,6 +23,7 @@ import io.headrace.formats.StreamCursor;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.QueryParameters;
 import io.headrace.verticles.gateway.http.NdjsonPublisher.BatchTarget;
@@ -41,6 +45,7 @@ public final class EventRoutes {
     private static final List<String> KEY_PARAMETERS =
             List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
+    private final HttpAuthHandler auth;
     private final GatewayPublisher publisher;
     private final ProducerDispatcher producers;
     private final GatewayReader reader;
@@ -48,11 +53,13 @@ public final class EventRoutes {
     private final DataOptions options;
 
     public EventRoutes(
+            HttpAuthHandler auth,
             GatewayPublisher publisher,
             ProducerDispatcher producers,
             GatewayReader reader,
             RequestBodyReader bodyReader,
             DataOptions options) {
+        this.auth = auth;
         this.publisher = publisher;
         this.producers = producers;
         this.reader = reader;
@@ -80,53 +87,82 @@ public final class EventRoutes {
     }
 
     private void publish(RoutingContext context) {
+        Future<JsonObject> published = context.queryParams().contains(ExpectedPosition.FIELD)
+                ? publishConditionally(context)
+                : publishUnconditionally(context).map(result -> result.addTo(new JsonObject()));
+        published.onComplete(done -> respond(context, done));
+    }
+
+    private Future<PublishResult> publishUnconditionally(RoutingContext context) {
         StreamName stream = stream(context);
-        String type = context.request().getHeader("Content-Type");
+        StreamCreator creator = auth.creatorFor(context);
         RecordParser parser = parser(context);
-        BatchTarget target = target(context, stream);
-        Future<PublishResult> published = type != null && type.startsWith("application/x-ndjson")
+        BatchTarget target = target(context, stream, creator);
+        return isNdjson(context)
                 ? bodyReader.read(
                         context,
                         NdjsonPublisher.LINES_PER_BATCH,
-                        body -> NdjsonPublisher.publish(publisher, stream, target, parser, body.getBytes()))
-                : bodyReader.read(context, body -> publishSingle(target, parser, body.getBytes()));
-        published.map(result -> result.addTo(new JsonObject())).onComplete(done -> respond(context, done));
+                        body -> NdjsonPublisher.publish(publisher, stream, creator, target, parser, body.getBytes()))
+                : bodyReader.read(context, body -> target.publish(0, parseSingle(parser, body.getBytes())));
+    }
+
+    private Future<JsonObject> publishConditionally(RoutingContext context) {
+        if (context.queryParams().contains("producer") || context.queryParams().contains("sequence")) {
+            throw ProblemException.badField(ExpectedPosition.FIELD, "cannot be combined with producer or sequence");
+        }
+        ExpectedPosition expected =
+                ExpectedPosition.parse(stream(context), QueryParameters.get(context, ExpectedPosition.FIELD, ""));
+        StreamCreator creator = auth.creatorFor(context);
+        RecordParser parser = parser(context);
+        return isNdjson(context)
+                ? bodyReader.read(
+                        context,
+                        NdjsonPublisher.LINES_PER_BATCH,
+                        body -> publisher.publishAt(
+                                expected, creator, NdjsonPublisher.parseBatch(parser, body.getBytes())))
+                : bodyReader.read(
+                        context, body -> publisher.publishAt(expected, creator, parseSingle(parser, body.getBytes())));
+    }
+
+    private static boolean isNdjson(RoutingContext context) {
+        String type = context.request().getHeader("Content-Type");
+        return type != null && type.startsWith("application/x-ndjson");
     }
 
     private void lastSequence(RoutingContext context) {
         ProducerRegistry.Name name =
                 new ProducerRegistry.Name(stream(context), QueryParameters.get(context, "producer", ""));
+        StreamCreator creator = auth.creatorFor(context);
         producers
-                .call(registry -> registry.lastSequenceForRequest(name))
+                .call(registry -> registry.lastSequenceForRequest(name, creator))
                 .map(last -> JsonObject.of("last", last))
                 .onComplete(
                         json -> HttpResponses.json(context.request(), 200, json),
                         cause -> respond(context, Future.failedFuture(cause)));
     }
 
-    private BatchTarget target(RoutingContext context, StreamName stream) {
+    private BatchTarget target(RoutingContext context, StreamName stream, StreamCreator creator) {
         boolean hasProducer = context.queryParams().contains("producer");
         if (hasProducer != context.queryParams().contains("sequence")) {
             throw ProblemException.badField("sequence", "and producer must be specified together");
         }
         if (!hasProducer) {
-            return (index, batch) -> publisher.publishBatch(stream, batch).map(PublishResult::of);
+            return (index, batch) ->
+                    publisher.publishBatch(stream, creator, batch).map(PublishResult::of);
         }
         ProducerRegistry.Name name = new ProducerRegistry.Name(stream, QueryParameters.get(context, "producer", ""));
         long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
         return (index, batch) -> producers
-                .call(registry -> registry.publishRequest(name, first + index, batch))
+                .call(registry -> registry.publishRequest(name, creator, first + index, batch))
                 .map(results -> PublishResult.numbered(first + index, results));
     }
 
-    private static Future<PublishResult> publishSingle(BatchTarget target, RecordParser parser, byte[] body) {
-        StreamRecord<byte[]> record;
+    private static List<StreamRecord<byte[]>> parseSingle(RecordParser parser, byte[] body) {
         try {
-            record = parser.parse(body);
+            return List.of(parser.parse(body));
         } catch (IllegalArgumentException e) {
             throw ProblemException.badRequest("request body " + e.getMessage());
         }
-        return target.publish(0, List.of(record));
     }
 
     private static RecordParser parser(RoutingContext context) {
@@ -229,6 +265,12 @@ public final class EventRoutes {
         } else if (done.cause() instanceof OutOfSequenceException gap) {
             HttpResponses.problem(
                     context.request(), 409, String.valueOf(gap.getMessage()), JsonObject.of("last", gap.last()));
+        } else if (done.cause() instanceof PositionConflictException conflict) {
+            HttpResponses.problem(
+                    context.request(),
+                    409,
+                    String.valueOf(conflict.getMessage()),
+                    ExpectedPosition.toJson(conflict.actual()));
         } else {
             context.fail(HttpErrorMapper.map(done.cause()));
         }

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway.http;
 
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.PublishResult;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -61,25 +62,25 @@ final class NdjsonPublisher {
      * Publishes all lines, or none if any line is invalid. Completes once all are durable.
      */
     static Future<PublishResult> publish(
-            GatewayPublisher publisher, StreamName stream, BatchTarget target, RecordParser parser, byte[] body) {
+            GatewayPublisher publisher,
+            StreamName stream,
+            StreamCreator creator,
+            BatchTarget target,
+            RecordParser parser,
+            byte[] body) {
         EventLineReader lines = EventLineReader.of(body);
         long firstWithMetadata = 0;
         for (byte[] line = next(lines); line != null; line = next(lines)) {
-            try {
-                StreamRecord<byte[]> record = parser.parse(line);
-                if (firstWithMetadata == 0
-                        && (record.isTombstone()
-                                || record.timestamp().isPresent()
-                                || !record.headers().isEmpty())) {
-                    firstWithMetadata = lines.lineNumber();
-                }
-            } catch (IllegalArgumentException e) {
-                throw ProblemException.badRequest(
-                        "line " + lines.lineNumber() + " " + e.getMessage() + "; no events were stored");
+            StreamRecord<byte[]> record = parseLine(parser, line, lines);
+            if (firstWithMetadata == 0
+                    && (record.isTombstone()
+                            || record.timestamp().isPresent()
+                            || !record.headers().isEmpty())) {
+                firstWithMetadata = lines.lineNumber();
             }
         }
         NdjsonPublisher publishing = new NdjsonPublisher(target, parser, body);
-        return checkFormat(publisher, stream, firstWithMetadata).compose(checked -> {
+        return checkFormat(publisher, stream, creator, firstWithMetadata).compose(checked -> {
             publishing.publishBatch();
             return publishing.done.future();
         });
@@ -90,10 +91,11 @@ final class NdjsonPublisher {
      *
      * @param line the number of a line that needs a stream of records, or 0
      */
-    private static Future<?> checkFormat(GatewayPublisher publisher, StreamName stream, long line) {
+    private static Future<?> checkFormat(
+            GatewayPublisher publisher, StreamName stream, StreamCreator creator, long line) {
         return line == 0
                 ? Future.succeededFuture()
-                : publisher.format(stream).map(format -> {
+                : publisher.formatForWrite(stream, creator).map(format -> {
                     if (format != StreamFormat.RECORDS) {
                         throw ProblemException.badRequest("line " + line
                                 + " has a timestamp, headers or a null value, which require the format RECORDS, but stream "
@@ -101,6 +103,29 @@ final class NdjsonPublisher {
                     }
                     return format;
                 });
+    }
+
+    /** Parses a body whose lines must be stored atomically, and therefore in one batch. */
+    static List<StreamRecord<byte[]>> parseBatch(RecordParser parser, byte[] body) {
+        List<StreamRecord<byte[]>> batch = new ArrayList<>();
+        EventLineReader lines = EventLineReader.of(body);
+        for (byte[] line = next(lines); line != null; line = next(lines)) {
+            if (batch.size() == LINES_PER_BATCH) {
+                throw new ProblemException(
+                        413, "a request with an expected position must have at most " + LINES_PER_BATCH + " events");
+            }
+            batch.add(parseLine(parser, line, lines));
+        }
+        return batch;
+    }
+
+    private static StreamRecord<byte[]> parseLine(RecordParser parser, byte[] line, EventLineReader lines) {
+        try {
+            return parser.parse(line);
+        } catch (IllegalArgumentException e) {
+            throw ProblemException.badRequest(
+                    "line " + lines.lineNumber() + " " + e.getMessage() + "; no events were stored");
+        }
     }
 
     private static byte @Nullable [] next(EventLineReader lines) {

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.socket;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.FailurePolicy;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
@@ -36,12 +37,19 @@ public final class SocketAccessFilter {
     private final Origin origin;
     private final Set<Action> usedActions = new HashSet<>();
     private Principal principal;
+    private volatile StreamCreator creator;
     private Runnable cancelWatch = () -> {};
 
     SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin) {
         this.auth = auth;
         this.principal = principal;
         this.origin = origin;
+        this.creator = auth.creatorFor(origin, principal);
+    }
+
+    /** Returns the creator that acts with the current credentials. Thread-safe. */
+    StreamCreator creator() {
+        return creator;
     }
 
     /** @param onAccessLost called at most once, within a second of a revocation or expiry */
@@ -69,6 +77,7 @@ public final class SocketAccessFilter {
         return auth.authenticateSocket(loop, channel, origin, token).map(next -> {
             usedActions.forEach(action -> auth.require(origin, next, "authenticate on a WebSocket", action));
             principal = next;
+            creator = auth.creatorFor(origin, next);
             return next;
         });
     }
@@ -123,6 +132,11 @@ public final class SocketAccessFilter {
 
     private void check(SocketOp op, Action action) {
         auth.require(origin, principal, op.text() + " on a WebSocket", action);
+        // Every publish is authorized and leaves nothing running, so publishing to many streams need not exhaust the
+        // limit.
+        if ((op == SocketOp.PUBLISH || op == SocketOp.PRODUCER) && usedActions.size() >= MAX_ACTIONS / 2) {
+            return;
+        }
         if (auth.isEnabled() && action.operation().requiresPermission() && !usedActions.contains(action)) {
             if (usedActions.size() >= MAX_ACTIONS) {
                 throw new ProblemException(

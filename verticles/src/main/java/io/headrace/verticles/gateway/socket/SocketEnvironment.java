@@ -21,5 +21,5 @@ public interface SocketEnvironment {
     SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access);
 
     /** Creates the publish handler for a connection. */
-    SocketPublishHandler newPublishHandler(SocketPeer peer);
+    SocketPublishHandler newPublishHandler(SocketPeer peer, SocketAccessFilter access);
 }

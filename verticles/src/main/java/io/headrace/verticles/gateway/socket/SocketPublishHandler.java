@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.bridge.publish.GatewayPublisher;
@@ -8,12 +9,14 @@ import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.bridge.publish.ProducerRegistry.Name;
 import io.headrace.bridge.publish.PublishResult;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
+import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.ProblemException;
 import io.headrace.verticles.vertx.FlushBatcher;
 import io.vertx.core.Context;
@@ -39,6 +42,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private static final int MAX_PRODUCERS = 64;
 
     private final SocketPeer peer;
+    private final SocketAccessFilter access;
     private final GatewayPublisher publisher;
     private final ProducerDispatcher producers;
     private final ByteBudget budget;
@@ -57,11 +61,13 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     public SocketPublishHandler(
             SocketPeer peer,
+            SocketAccessFilter access,
             Context context,
             GatewayPublisher publisher,
             ProducerDispatcher producers,
             ByteBudget budget) {
         this.peer = peer;
+        this.access = access;
         this.publisher = publisher;
         this.producers = producers;
         this.budget = budget;
@@ -80,7 +86,24 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
      * @param bytes the message size
      */
     Future<?> publish(String id, SocketMessage message, int bytes) {
+        if (message.hasExpectedPosition()) {
+            return publishConditionally(id, message, bytes);
+        }
         return message.isBatch() ? publishBatch(id, message, bytes) : publishSingle(id, message, bytes);
+    }
+
+    private Future<?> publishConditionally(String id, SocketMessage message, int messageBytes) {
+        ExpectedPosition expected = message.expectedPosition();
+        List<StreamRecord<byte[]>> events = message.isBatch() ? message.records() : List.of(message.record());
+        int bytes = messageBytes + (events.size() - 1) * GatewayPublisher.EVENT_OVERHEAD;
+        return store(id, bytes + setupBytes(expected.stream()), () -> publisher
+                .publishAt(expected, creator(), events)
+                .map(result -> SocketMessage.response("published", id).mergeIn(result)));
+    }
+
+    /** A small event for another stream needs a writer and controller calls, which must also count as in flight. */
+    private int setupBytes(StreamName stream) {
+        return publisher.hasWriter(stream) ? 0 : (int) PeerLimits.CALL_BYTES;
     }
 
     private Future<?> publishBatch(String id, SocketMessage message, int messageBytes) {
@@ -104,8 +127,9 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                             .addTo(wantsLocations ? withLocations(response, results) : response)));
         } else {
             StreamName stream = message.stream();
-            return store(
-                    id, bytes, () -> publisher.publishBatch(stream, events).map(results -> PublishResult.of(results)
+            return store(id, bytes + setupBytes(stream), () -> publisher
+                    .publishBatch(stream, creator(), events)
+                    .map(results -> PublishResult.of(results)
                             .addTo(wantsLocations ? withLocations(response, results) : response)));
         }
     }
@@ -134,8 +158,8 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             return publishNumbered(id, bytes, name, message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            return store(id, bytes, this::collect, () -> publisher
-                    .publish(stream, event)
+            return store(id, bytes + setupBytes(stream), this::collect, () -> publisher
+                    .publish(stream, creator(), event)
                     .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
         }
     }
@@ -259,6 +283,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     @Override
     public void onTakenOver(Name name) {
         takenOver.add(name);
+    }
+
+    @Override
+    public StreamCreator creator() {
+        return access.creator();
     }
 
     /** Releases transactions and producers after the connection has closed. */

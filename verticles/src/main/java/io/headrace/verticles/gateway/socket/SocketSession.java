@@ -8,6 +8,7 @@ import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.OutOfSequenceException;
+import io.headrace.client.PositionConflictException;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.ProblemException;
@@ -161,7 +162,7 @@ public final class SocketSession implements SocketPeer {
                 principal,
                 new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())));
         this.subscriptionHandler = environment.newSubscriptionHandler(this, access);
-        this.publishHandler = environment.newPublishHandler(this);
+        this.publishHandler = environment.newPublishHandler(this, access);
         this.receiveBudget = environment.receiveBudget();
     }
 
@@ -437,7 +438,7 @@ public final class SocketSession implements SocketPeer {
             case PERMIT -> subscriptionHandler.permit(id, message);
             case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
             case PRODUCER -> publishHandler.queryProducer(id, message);
-            case BEGIN -> publishHandler.transactions().begin(id, message);
+            case BEGIN -> publishHandler.transactions().begin(id, message, access.creator());
             case COMMIT, ABORT -> sequencer.trackWrite(publishHandler.endTransaction(id, message, bytes));
             case RESUME ->
                 sequencer.trackOpening(id, publishHandler.transactions().resume(id, message));
@@ -509,6 +510,8 @@ public final class SocketSession implements SocketPeer {
     public void sendError(String id, Throwable cause) {
         if (cause instanceof OutOfSequenceException gap) {
             respond(SocketMessage.errorResponse(id, gap));
+        } else if (cause instanceof PositionConflictException conflict) {
+            respond(SocketMessage.errorResponse(id, conflict));
         } else if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
             respond(SocketMessage.errorResponse(id, problem));
         } else {

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.socket;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
@@ -44,10 +45,10 @@ final class SocketTransactionHandler {
         this.publisher = publisher;
     }
 
-    void begin(String id, SocketMessage message) {
+    void begin(String id, SocketMessage message, StreamCreator creator) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
-        var unused = open(id, "begun", () -> publisher.begin(stream, lease));
+        var unused = open(id, "begun", () -> publisher.begin(stream, lease, creator));
     }
 
     /** The future completes once the peer has a response. */

@@ -28,8 +28,7 @@ public record CommandSubject(
                 stream.scope(),
                 stream.toString(),
                 client -> client.administration()
-                        .streams(stream.scope())
-                        .filter(other -> !other.name().startsWith("_"))
+                        .streamsWithPrefix(stream.scope(), "")
                         .map(StreamName::toString),
                 "headrace stream list " + stream.scope());
     }

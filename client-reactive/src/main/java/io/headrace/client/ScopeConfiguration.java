@@ -1,0 +1,47 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The settings of a scope. Build an instance from {@link #defaults} and the {@code with} methods.
+ *
+ * @param createOnAppend the configuration of streams that a write creates, or empty if writes do not create streams
+ * @param deleteEmptyAfter how long a stream may hold no events before it is deleted, or zero to keep it. Applies only to
+ *     one-segment streams that a write created while this was positive
+ * @param maxStreams the maximum number of streams, excluding internal ones, or 0 for no limit
+ */
+public record ScopeConfiguration(
+        Optional<StreamConfiguration> createOnAppend, Duration deleteEmptyAfter, long maxStreams) {
+    /** @throws IllegalArgumentException if the time or the limit is out of range */
+    public ScopeConfiguration {
+        if (!deleteEmptyAfter.isZero() && deleteEmptyAfter.toMillis() < 1) {
+            throw new IllegalArgumentException(
+                    "deleteEmptyAfter must be zero or at least 1 ms, got " + deleteEmptyAfter);
+        }
+        if (maxStreams < 0) {
+            throw new IllegalArgumentException("maxStreams must not be negative, got " + maxStreams);
+        }
+    }
+
+    /** Returns the settings of a new scope, which neither creates, deletes nor limits streams. */
+    public static ScopeConfiguration defaults() {
+        return new ScopeConfiguration(Optional.empty(), Duration.ZERO, 0);
+    }
+
+    /** Returns a copy in which the first write to a stream creates it with the given configuration. */
+    public ScopeConfiguration withCreateOnAppend(StreamConfiguration streams) {
+        return new ScopeConfiguration(Optional.of(streams), deleteEmptyAfter, maxStreams);
+    }
+
+    /** Returns a copy with the given time until empty streams are deleted. Zero keeps them. */
+    public ScopeConfiguration withDeleteEmptyAfter(Duration time) {
+        return new ScopeConfiguration(createOnAppend, time, maxStreams);
+    }
+
+    /** Returns a copy with the given stream limit. Zero removes the limit. */
+    public ScopeConfiguration withMaxStreams(long limit) {
+        return new ScopeConfiguration(createOnAppend, deleteEmptyAfter, limit);
+    }
+}

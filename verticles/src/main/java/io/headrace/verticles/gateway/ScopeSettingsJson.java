@@ -1,0 +1,42 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway;
+
+import io.headrace.engine.streams.api.ScopeConfiguration;
+import io.headrace.engine.streams.api.StreamConfiguration;
+import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.JsonBody;
+import io.vertx.core.json.JsonObject;
+import java.util.Set;
+
+/** Converts scope settings to and from JSON. A response is also a valid request. */
+final class ScopeSettingsJson {
+    private static final String CREATE_ON_APPEND = "createOnAppend";
+    private static final String DELETE_EMPTY = "deleteEmptyAfterMillis";
+    private static final String MAX_STREAMS = "maxStreams";
+    private static final String STREAMS = "streams";
+
+    private ScopeSettingsJson() {}
+
+    static JsonObject of(StreamReply.ScopeDescription scope) {
+        ScopeConfiguration settings = scope.configuration();
+        JsonObject json = JsonObject.of(
+                STREAMS,
+                scope.streams(),
+                MAX_STREAMS,
+                settings.maxStreams(),
+                DELETE_EMPTY,
+                settings.deleteEmptyMillis());
+        StreamConfiguration streams = settings.createOnAppend();
+        return streams == null ? json : json.put(CREATE_ON_APPEND, StreamJson.asRequest(streams));
+    }
+
+    /** @throws ProblemException with status 400 if a field is invalid */
+    static ScopeConfiguration read(JsonBody body) {
+        JsonBody streams = body.allowOnly(Set.of(CREATE_ON_APPEND, DELETE_EMPTY, MAX_STREAMS, STREAMS))
+                .object(CREATE_ON_APPEND);
+        return new ScopeConfiguration(
+                streams == null ? null : StreamJson.read(streams.allowOnly(StreamJson.FIELDS)),
+                body.number(DELETE_EMPTY, 0, Long.MAX_VALUE),
+                body.number(MAX_STREAMS, 0, Long.MAX_VALUE));
+    }
+}
