@@ -34,7 +34,8 @@ public interface StreamTransactions {
      * remaining ones.
      *
      * <p>An owner may use commit numbers in any order. The stream retains them until it is deleted, so a one-off owner
-     * should use {@link #NO_NUMBER}. If an owner's numbers have more than 64 gaps, the lowest gaps are treated as committed.
+     * should use {@link #NO_NUMBER}. If an owner's numbers form 64 ranges, the server forgets the oldest gaps, and
+     * committing open transactions under a number that old fails.
      *
      * <p>An owner of the form {@code name.index.attempt}, with a decimal index and eight lower-case hexadecimal digits,
      * is one attempt of a task and must not reuse a number for other transactions. Its numbers expire after a year,

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 /**
  * Operations on sets of commit numbers, stored as ranges that map the first number to the last. Owners use increasing
  * numbers, so a set is usually a single range. Above {@link #MAX_RANGES}, the two lowest ranges are merged and the
- * numbers between them are treated as committed.
+ * numbers between them become {@linkplain #isUncertain uncertain}.
  */
 final class CommittedNumbers {
     static final int MAX_RANGES = 64;
@@ -20,6 +20,15 @@ final class CommittedNumbers {
         return below != null && number <= below.getValue();
     }
 
+    /** Returns whether a number may be contained only because ranges were merged. */
+    static boolean isUncertain(SortedMap<Long, Long> ranges, long number) {
+        if (ranges.size() < MAX_RANGES) {
+            return false;
+        }
+        Map.Entry<Long, Long> lowest = ranges.entrySet().iterator().next();
+        return lowest.getKey() < number && number < lowest.getValue();
+    }
+
     static SortedMap<Long, Long> with(SortedMap<Long, Long> ranges, long number) {
         TreeMap<Long, Long> next = new TreeMap<>(ranges);
         if (contains(ranges, number)) {
@@ -29,7 +38,8 @@ final class CommittedNumbers {
         long first = below != null && below.getValue() + 1 == number ? below.getKey() : number;
         Map.Entry<Long, Long> above = next.higherEntry(number);
         long last = number;
-        if (above != null && above.getKey() - 1 == number) {
+        // A full set stays full, which shows that its lowest range may include gaps.
+        if (above != null && above.getKey() - 1 == number && ranges.size() < MAX_RANGES) {
             last = above.getValue();
             next.remove(above.getKey());
         }

@@ -132,11 +132,7 @@ final class PreparedTransactionManager {
         boolean isNumbered = requested.number() != Preparation.NO_NUMBER;
         CommitNumbersRow existing = isNumbered ? stream.numbers.get(requested.owner()) : null;
         if (existing != null && CommittedNumbers.contains(existing.numbers(), requested.number())) {
-            // This may be a retry after a lost reply.
-            boolean isRetry = command.transactions().stream()
-                    .map(id -> TransactionCoordinator.stateOf(name, id, c))
-                    .allMatch(state -> state == TransactionState.COMMITTING || state == TransactionState.COMMITTED);
-            c.reply(replyTo, new TransactionsCommitted(isRetry));
+            c.reply(replyTo, replyToUsedNumber(command, existing, c));
             return;
         }
         Set<UUID> all = new LinkedHashSet<>(command.transactions());
@@ -260,5 +256,23 @@ final class PreparedTransactionManager {
 
     private static String summarize(List<String> all) {
         return all.stream().limit(MAX_LISTED).collect(joining(", ")) + (all.size() > MAX_LISTED ? ", …" : "");
+    }
+
+    private static StreamReply replyToUsedNumber(
+            StreamCommand.CommitTransactions command, CommitNumbersRow used, StreamsContext c) {
+        List<TransactionState> states = command.transactions().stream()
+                .map(id -> TransactionCoordinator.stateOf(command.stream(), id, c))
+                .toList();
+        long number = command.preparation().number();
+        // The caller would discard its open transactions as duplicates.
+        if (states.contains(TransactionState.OPEN) && CommittedNumbers.isUncertain(used.numbers(), number)) {
+            return new StreamReply.Failed(
+                    Code.FAILED_PRECONDITION,
+                    "cannot determine whether " + used.owner() + " has committed number " + number
+                            + ": its numbers have too many gaps; commit or abort the transactions individually");
+        }
+        // This may be a retry after a lost reply.
+        return new TransactionsCommitted(states.stream()
+                .allMatch(state -> state == TransactionState.COMMITTING || state == TransactionState.COMMITTED));
     }
 }

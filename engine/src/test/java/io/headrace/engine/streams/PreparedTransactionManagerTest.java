@@ -290,4 +290,16 @@ class PreparedTransactionManagerTest {
     private static String attempt(int subtask) {
         return "sink." + subtask + ".0123abcd";
     }
+
+    @Test
+    void rejectsNumberInForgottenGapInsteadOfReportingDuplicate() {
+        UUID late = prepared("late", "job", 1);
+        for (long number = 0; number <= 2 * CommittedNumbers.MAX_RANGES; number += 2) {
+            commit("job", number, prepared("even", "job", number));
+        }
+        assertThat(commit("job", 99, prepared("odd", "job", 99))).isEqualTo(YES);
+
+        assertRejected(commit("job", 1, late), Code.FAILED_PRECONDITION, "number 1", "too many gaps");
+        assertThat(state(late)).isEqualTo(TransactionState.OPEN);
+    }
 }
