@@ -3,11 +3,16 @@ package io.headrace.verticles.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Administration;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyRange;
+import io.headrace.client.StreamName;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -149,5 +154,28 @@ final class EntityStreamsTest extends GatewayTest {
                 .findFirst()
                 .orElseThrow();
         return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
+    }
+
+    @Test
+    void acceptsNextOfCaughtUpPageAfterScalingAndTruncation() throws Exception {
+        StreamName stream = new StreamName(scope, "a");
+        String path = events("a") + "?expected=";
+        String first = position(201, post(path + "new", "1"));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            Administration administration = client.administration();
+            administration
+                    .scale(stream, Set.of(0L), List.of(new KeyRange(0, 1)))
+                    .blockingAwait();
+            String next = get(events("a")).getString("next");
+            assertThat(get(events("a") + "?from=" + first).getString("next")).isEqualTo(next);
+            assertStatus(201, post(path + next, "2"));
+
+            administration
+                    .tail(stream)
+                    .flatMapCompletable(administration::truncate)
+                    .blockingAwait();
+            assertStatus(201, post(path + get(events("a")).getString("next"), "3"));
+        }
+        assertThat(values(events("a"), "events", "text")).containsExactly("3");
     }
 }

@@ -6,12 +6,15 @@ import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
+import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamCut;
 import io.headrace.formats.EventFilter;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.read.GatewayReader.PageBounds;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
@@ -22,6 +25,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +62,7 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private final boolean isCompact;
     private final List<Row> events = new ArrayList<>();
     private @Nullable Timing timing;
+    private @Nullable PageBounds bounds;
     private boolean isResponding;
     private @Nullable String start;
     private @Nullable Event<byte[]> last;
@@ -84,6 +89,11 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     /** Must be called before {@link #start}. */
     void setTiming(Timing newTiming) {
         timing = newTiming;
+    }
+
+    /** Lets a page that catches up continue at the tail. Must be called before {@link #start}. */
+    void setBounds(PageBounds newBounds) {
+        bounds = newBounds;
     }
 
     /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
@@ -197,8 +207,34 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         JsonObject page = new JsonObject()
                 .put("events", new JsonArray(events.stream().map(Row::json).toList()));
         if (start != null) {
-            page.put("next", last == null ? start : positionAfter(last)).put(ReadRequest.CAUGHT_UP, isCaughtUp);
+            String next = last == null ? start : positionAfter(last);
+            if (isCaughtUp && bounds != null && endsInUnreadSegment(bounds)) {
+                next = StreamCursor.of(bounds.tail()).toString();
+            }
+            page.put("next", next).put(ReadRequest.CAUGHT_UP, isCaughtUp);
         }
         return HttpResponses.json(request.request(), 200, page);
+    }
+
+    /**
+     * Returns whether the stream's only segment is not part of the position reached, because it has no events yet. An append
+     * must expect a position in that segment. During scaling, the start can also be ahead of the tail.
+     */
+    private boolean endsInUnreadSegment(PageBounds page) {
+        StreamCut tail = page.tail();
+        ReadFrom reached = last == null ? page.start() : ReadFrom.position(last.position());
+        if (tail.offsets().size() != 1) {
+            return false;
+        } else if (reached instanceof ReadFrom.At at) {
+            return isInEarlierSegments(at.position().toStreamCut(tail.stream()), tail);
+        }
+        return reached instanceof ReadFrom.Cut start
+                ? isInEarlierSegments(start.cut(), tail)
+                : reached instanceof ReadFrom.Earliest;
+    }
+
+    private static boolean isInEarlierSegments(StreamCut cut, StreamCut tail) {
+        long segment = Collections.min(tail.offsets().keySet());
+        return cut.offsets().keySet().stream().allMatch(id -> id < segment);
     }
 }

@@ -247,12 +247,15 @@ public final class EventRoutes {
                     pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
         }
         reader.resolvePage(request)
-                .onSuccess(bounds -> page.start(
-                        bounds.start() instanceof ReadFrom.Cut cut
-                                ? StreamCursor.of(cut.cut()).toString()
-                                : from,
-                        reader.readPage(request.stream(), bounds),
-                        reader.largeEvents()))
+                .onSuccess(bounds -> {
+                    page.setBounds(bounds);
+                    page.start(
+                            bounds.start() instanceof ReadFrom.Cut cut
+                                    ? StreamCursor.of(cut.cut()).toString()
+                                    : from,
+                            reader.readPage(request.stream(), bounds),
+                            reader.largeEvents());
+                })
                 .onFailure(cause -> context.fail(HttpErrorMapper.map(cause)));
     }
 
