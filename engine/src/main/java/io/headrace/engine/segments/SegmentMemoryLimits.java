@@ -18,7 +18,7 @@ public record SegmentMemoryLimits(
         NodeBudget idleBudget,
         NodeBudget pinnedBudget,
         NodeBudget tableChangeBudget) {
-    /** Holds about 87,000 changes of 32-byte keys. */
+    /** Holds about 165,000 changes of 32-byte keys. */
     private static final long MAX_TABLE_CHANGE_BYTES = 8L << 20;
 
     /**

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the next page of a watch from a table with fixed-length keys. An instance is valid for one turn. */
 public final class TableWatchReader {
@@ -46,10 +47,10 @@ public final class TableWatchReader {
         if (request.cursor().isInSnapshot()) {
             return readSnapshot(request, position, maxBytes);
         }
-        List<Change> changes = index.from(table.id(), position);
-        return changes.isEmpty() && position != table.length()
+        Change first = index.at(table.id(), position);
+        return first == null && position != table.length()
                 ? new WatchPage(List.of(), TableWatchCursor.START)
-                : readChanges(changedKeys(request, changes), maxBytes);
+                : readChanges(changedKeys(request, first), maxBytes);
     }
 
     /** Returns the request that continues a snapshot after the removed keys that {@link #read} has skipped. */
@@ -66,10 +67,10 @@ public final class TableWatchReader {
         if (cursor.phase() == Phase.START || cursor.phase() == Phase.LATEST) {
             return table.length();
         }
-        List<Change> later = index.from(table.id(), cursor.length());
-        boolean isSameHistory = later.isEmpty()
+        Change later = index.at(table.id(), cursor.length());
+        boolean isSameHistory = later == null
                 ? cursor.length() == table.length() && cursor.modifiedMillis() == modifiedMillis
-                : cursor.modifiedMillis() == later.get(0).previousMillis;
+                : cursor.modifiedMillis() == later.previousMillis;
         return isSameHistory ? cursor.position() : TableWatchCursor.NO_POSITION;
     }
 
@@ -106,13 +107,13 @@ public final class TableWatchReader {
      */
     private record Selection(List<Change> changes, long next) {}
 
-    private Selection changedKeys(TableWatchRequest request, List<Change> changes) {
+    private Selection changedKeys(TableWatchRequest request, @Nullable Change first) {
         byte[] from = ByteBufUtil.getBytes(request.from());
         byte[] to = ByteBufUtil.getBytes(request.to());
         Set<ByteBuffer> keys = new HashSet<>();
         List<Change> selected = new ArrayList<>();
         int examined = 0;
-        for (Change change : changes) {
+        for (Change change = first; change != null; change = change.next()) {
             if (selected.size() == TableReadHandler.MAX_PAGE_ENTRIES || examined++ == MAX_EXAMINED_CHANGES) {
                 return new Selection(selected, change.position);
             }
