@@ -105,38 +105,38 @@ function checkCluster(nodes, bad) {
   }
 }
 
+/** Returns the first few items. The caller adds each one's suffix to its finding, so that the last one counts the omitted items. */
+const firstFew = items =>
+  items.slice(0, MAX_NAMES).map((item, i) => {
+    const omitted = i === MAX_NAMES - 1 ? items.length - MAX_NAMES : 0
+    return [item, omitted > 0 ? ` ${plural(omitted, 'similar finding is', 'similar findings are')} not shown.` : '']
+  })
+
 /** Reports problems and warnings based on recent metrics. */
 function checkHistory({ series, lags, deadLetters = {} }, bad, note) {
-  Object.keys(deadLetters)
-    .filter(stream => deadLetters[stream] > 0)
-    .slice(0, MAX_NAMES)
-    .forEach(stream =>
-      note(`Stream ${stream} has pending dead letters.`, 'Fix the cause and replay them, or discard them.', {
-        to: ['streams', ...stream.split('/'), 'dead-letters']
-      })
-    )
+  firstFew(Object.keys(deadLetters).filter(stream => deadLetters[stream] > 0)).forEach(([stream, suffix]) =>
+    note(`Stream ${stream} has pending dead letters.${suffix}`, 'Fix the cause and replay them, or discard them.', {
+      to: ['streams', ...stream.split('/'), 'dead-letters']
+    })
+  )
   const stalled = lags.filter(group => group.stalledSeconds >= STALLED_SECONDS)
-  stalled
-    .slice(0, MAX_NAMES)
-    .forEach(group =>
-      bad(
-        `Reader group ${group.group} has been stalled for ${seconds(group.stalledSeconds)}.`,
-        'It has readers, but at least one segment is not advancing. Inspect the blocking event, or restart or remove its reader.',
-        { to: ['groups', ...group.group.split('/')] }
-      )
+  firstFew(stalled).forEach(([group, suffix]) =>
+    bad(
+      `Reader group ${group.group} has been stalled for ${seconds(group.stalledSeconds)}.${suffix}`,
+      'It has readers, but at least one segment is not advancing. Inspect the blocking event, or restart or remove its reader.',
+      { to: ['groups', ...group.group.split('/')] }
     )
+  )
   const slowest = lags
     .filter(group => group.behindSeconds >= LONG_BEHIND_SECONDS && !stalled.includes(group))
     .sort((one, other) => other.behindSeconds - one.behindSeconds)
-  slowest
-    .slice(0, 3)
-    .forEach(group =>
-      note(
-        `Reader group ${group.group} is ${seconds(group.behindSeconds)} behind, with ${bytes(group.unreadBytes)} to read.`,
-        'Check for slow or missing readers.',
-        { to: ['groups', ...group.group.split('/')] }
-      )
+  firstFew(slowest).forEach(([group, suffix]) =>
+    note(
+      `Reader group ${group.group} is ${seconds(group.behindSeconds)} behind, with ${bytes(group.unreadBytes)} to read.${suffix}`,
+      'Check for slow or missing readers.',
+      { to: ['groups', ...group.group.split('/')] }
     )
+  )
   if (last(series.append_seconds_p99) >= SLOW_APPENDS_SECONDS) {
     note(
       `Appends are slow: p99 latency is ${seconds(last(series.append_seconds_p99))}.`,

@@ -111,11 +111,32 @@ public final class HealthReporter {
 
     /** Returns a limited number of problems of each kind, because a report must fit into a znode. */
     public List<ReportedProblem> reportedProblems() {
+        return summarize(problems());
+    }
+
+    /** Applies {@link #MAX_REPORTED_PER_KIND}. The last listed problem of a kind says how many were omitted. */
+    static List<ReportedProblem> summarize(List<Problem> problems) {
         Map<Problem.Kind, Integer> counts = new EnumMap<>(Problem.Kind.class);
-        return problems().stream()
-                .filter(problem -> counts.merge(problem.kind(), 1, Integer::sum) <= MAX_REPORTED_PER_KIND)
-                .map(Problem::toReported)
-                .toList();
+        List<ReportedProblem> reported = new ArrayList<>();
+        for (Problem problem : problems) {
+            int number = counts.merge(problem.kind(), 1, Integer::sum);
+            if (number <= MAX_REPORTED_PER_KIND) {
+                reported.add(
+                        (number < MAX_REPORTED_PER_KIND ? problem : withOmittedCount(problem, problems)).toReported());
+            }
+        }
+        return reported;
+    }
+
+    private static Problem withOmittedCount(Problem last, List<Problem> all) {
+        long omitted =
+                all.stream().filter(problem -> problem.kind() == last.kind()).count() - MAX_REPORTED_PER_KIND;
+        return omitted == 0
+                ? last
+                : new Problem(
+                        last.kind(),
+                        last.subject(),
+                        last.message() + " (" + omitted + " more of this kind will be listed as these are resolved)");
     }
 
     /** Returns why a partition cannot serve. A queued recovery is no reason, because it starts when a client needs it. */
