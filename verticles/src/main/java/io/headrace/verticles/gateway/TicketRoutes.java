@@ -72,16 +72,11 @@ final class TicketRoutes {
                 .map(bound -> sign(context, subject, bound.list(), seconds));
     }
 
-    /** This route has always accepted a stream that does not exist yet. */
     private Future<ApiResponse> issueForStream(RoutingContext context) {
         TicketGrant grant = TicketGrant.readStream(AdminApi.scope(context), context.pathParam(STREAM));
         authorize(context, grant);
         long seconds = lifetime(AdminApi.body(context).allowOnly(Set.of(LIFETIME)));
-        return bind(grant)
-                .recover(cause -> TicketTargetMonitor.isMissing(cause)
-                        ? Future.succeededFuture(grant)
-                        : Future.failedFuture(cause))
-                .map(bound -> sign(context, "", List.of(bound), seconds));
+        return bind(grant).map(bound -> sign(context, "", List.of(bound), seconds));
     }
 
     private static long lifetime(JsonBody body) {

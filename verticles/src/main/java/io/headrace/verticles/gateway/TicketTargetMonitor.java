@@ -39,7 +39,7 @@ final class TicketTargetMonitor {
         this.partitions = partitions;
     }
 
-    /** Describes what has the target's name now. Fails with {@link ProblemException}; see {@link #isMissing}. */
+    /** Describes what has the target's name now. Fails with {@link ProblemException}, with status 404 if nothing has. */
     Future<Description> describe(TicketTarget target) {
         if (target.isTable()) {
             return partitions
@@ -63,7 +63,7 @@ final class TicketTargetMonitor {
                         stream.configuration().storesRecords()));
     }
 
-    static boolean isMissing(Throwable cause) {
+    private static boolean isMissing(Throwable cause) {
         return cause instanceof ProblemException problem && problem.status() == 404;
     }
 

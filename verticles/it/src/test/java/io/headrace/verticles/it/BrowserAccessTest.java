@@ -82,10 +82,12 @@ final class BrowserAccessTest {
         server = StandaloneServer.start(Settings.resolve(settings, Map.of(), null));
         silent = socket("");
         post("/v1/scopes", ADMIN, "{'scopeName':'s'}");
-        post(
-                "/v1/scopes/s/streams",
-                ADMIN,
-                "{'streamName':'t','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+        for (String stream : List.of("t", "t2")) {
+            post(
+                    "/v1/scopes/s/streams",
+                    ADMIN,
+                    "{'streamName':'" + stream + "','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+        }
     }
 
     @AfterAll

@@ -409,6 +409,8 @@ final class TicketIsolationTest {
             admin("DELETE", table, "");
             assertThat(send(request("GET", table, ""), "Bearer " + ofTable).statusCode())
                     .isEqualTo(401);
+            assertThat(send(request("POST", stream + "/tickets", ""), ADMIN).statusCode())
+                    .isEqualTo(404);
             createStream("brief", "RECORDS");
             createTable("brief");
 
