@@ -170,7 +170,7 @@ for (let round = 0; round < rounds; round++) {
     if (!process.env.ONLY) {
       await measurePublishing(server, record, BATCH, WARM_UP_MILLIS)
       await measureDelivery(server, record)
-      if (name === 'Headrace') await measureTenThousand(server, record)
+      if (server.health) await measureTenThousand(server, record)
     }
     server.child.kill('SIGKILL')
     await once(server.child, 'exit')
