@@ -11,7 +11,15 @@ import urllib.request
 import yaml
 
 # These metrics exist only in a cluster, in a mirror, or after errors.
-OPTIONAL_METRICS = ("headrace_bus_", "headrace_cluster_", "headrace_mirror_", "headrace_store_rejections_", "headrace_controller_failures_")
+OPTIONAL_METRICS = (
+    "headrace_bookie_probe_",
+    "headrace_bus_",
+    "headrace_cluster_",
+    "headrace_controller_failures_",
+    "headrace_disk_sync_",
+    "headrace_mirror_",
+    "headrace_store_rejections_",
+)
 
 project = json.load(open(sys.argv[1]))
 content = {name: yaml.safe_load(config["content"]) for name, config in project["configs"].items()}
