@@ -9,6 +9,7 @@ import io.headrace.client.Checkpoint;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.GroupEvent;
@@ -235,7 +236,12 @@ final class ReaderGroupTest extends GroupTestBase {
                 "g",
                 fastConfig(stream).withCheckpointInterval(Duration.ZERO).withRefreshInterval(Duration.ofSeconds(1)));
         ReaderGroup group = groups.group("g");
-        TestSubscriber<String> first = read(group, "r");
+        // No acknowledgements, because a periodic commit would leave no events for the second reader.
+        TestSubscriber<String> first = group.reader("r", Serializers.utf8())
+                .with(ConsumerOptions.defaults().withKeyOrder(false))
+                .deliveries()
+                .map(delivery -> delivery.event().value())
+                .test();
         SubscriberAwaiter.await(first, 10);
         // The second reader joins and acquires the same segment before the first refreshes the group state.
         group.readerOffline("r").blockingAwait();
