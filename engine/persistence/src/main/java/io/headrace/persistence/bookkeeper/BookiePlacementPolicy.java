@@ -44,6 +44,19 @@ public final class BookiePlacementPolicy extends RackawareEnsemblePlacementPolic
     /** The network location of this client, if it is known. */
     private volatile Optional<String> localZone = Optional.empty();
 
+    private volatile boolean repairsInPlace;
+
+    /**
+     * Lets AutoRecovery copy missing entries to the running bookie that lacks them, if spare bookies are scarce. With an
+     * ack quorum below the write quorum, a healthy bookie can miss entries. BookKeeper demands a spare for it as well as for
+     * a lost bookie, and otherwise replaces neither.
+     *
+     * @param client AutoRecovery's client; a writer's client must never be given the bookie that has just failed
+     */
+    public static void enableInPlaceRepair(BookKeeper client) {
+        of(client).repairsInPlace = true;
+    }
+
     static BookiePlacementPolicy of(BookKeeper client) {
         return (BookiePlacementPolicy) client.getClientCtx().getPlacementPolicy();
     }
@@ -136,11 +149,22 @@ public final class BookiePlacementPolicy extends RackawareEnsemblePlacementPolic
             BookieId failed,
             Set<BookieId> excluded)
             throws BKException.BKNotEnoughBookiesException {
+        if (repairsInPlace && needsInPlaceRepair(ensemble, failed, excluded)) {
+            return PlacementResult.of(failed, isEnsembleAdheringToPlacementPolicy(ensemble, writeQuorum, ackQuorum));
+        }
         return super.replaceBookie(size, writeQuorum, ackQuorum, metadata, ensemble, failed, withQuarantined(excluded));
     }
 
-    private Set<BookieId> withQuarantined(Set<BookieId> excluded) {
+    /** AutoRecovery excludes all incomplete members in each call, so the result does not depend on their order. */
+    private boolean needsInPlaceRepair(List<BookieId> ensemble, BookieId failed, Set<BookieId> excluded) {
+        Set<BookieId> writable = writableRacks().keySet();
+        long spares =
+                writable.stream().filter(bookie -> !ensemble.contains(bookie)).count();
+        long incomplete = ensemble.stream().filter(excluded::contains).count();
+        return writable.contains(failed) && spares < incomplete;
+    }
 
+    private Set<BookieId> withQuarantined(Set<BookieId> excluded) {
         Set<BookieId> all = new HashSet<>(excluded);
         suspects.stream().filter(isQuarantined).forEach(all::add);
         return all;

@@ -4,6 +4,7 @@ package io.headrace.persistence.ensemble;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieDisconnector;
+import io.headrace.persistence.bookkeeper.BookiePlacementPolicy;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.platform.DaemonThreads;
@@ -90,7 +91,9 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         AtomicBoolean terminated = new AtomicBoolean();
         AutoRecoveryMain recovery = new AutoRecoveryMain(conf);
         // AutoRecovery creates its own client and does not expose it.
-        BookieDisconnector.install((BookKeeper) FieldUtils.readField(recovery, "bkc", true));
+        BookKeeper client = (BookKeeper) FieldUtils.readField(recovery, "bkc", true);
+        BookieDisconnector.install(client);
+        BookiePlacementPolicy.enableInPlaceRepair(client);
         recovery.setExceptionHandler((thread, cause) -> terminated.set(true));
         recovery.start();
         hasTerminated = terminated;

@@ -8,15 +8,19 @@ import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
+import io.headrace.testkit.net.FaultProxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Tag;
@@ -32,21 +36,14 @@ final class AutoRecoveryTest {
     private static final String RACK_A = "127.0.0.1";
 
     private static final String RACK_B = "localhost";
+    private static final byte[] ENTRY = {1, 2, 3};
 
     @Test
     void restoresReplicasOfIdleLogAcrossRacksWithTls(@TempDir Path directory) throws Exception {
         GeneratedCertificates files = GeneratedCertificates.forMachine(
                 Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(RACK_A, RACK_B));
         Optional<ProcessCertificate> tls = Optional.of(new ProcessCertificate(files.certificate(), files.ca()));
-        UnaryOperator<BookieOptions> secured = plain -> new BookieOptions(
-                plain.directory(),
-                plain.zooKeeper(),
-                plain.host(),
-                plain.advertised(),
-                plain.port(),
-                tls,
-                Duration.ofSeconds(4),
-                Optional.empty());
+        UnaryOperator<BookieOptions> secured = withShortTimeout(tls);
         BookieCluster cluster = new BookieCluster(directory);
         try (TestLog logs = new TestLog("test")) {
             LogOptions options = cluster.options(2, 2)
@@ -93,6 +90,69 @@ final class AutoRecoveryTest {
         } finally {
             cluster.close();
         }
+    }
+
+    @Test
+    void replacesLostBookieAndRepairsIncompleteReplicaWithOneSpare(@TempDir Path directory) throws Exception {
+        int incomplete = 1;
+        int lost = 2;
+        int spare = 3;
+        BookieCluster cluster = new BookieCluster(directory);
+        try {
+            for (int bookie = 0; bookie < spare; bookie++) {
+                cluster.start(bookie, RACK_A, withShortTimeout(Optional.empty()));
+            }
+            // A restart would not leave the bookie incomplete, because it copies missing entries at startup.
+            FaultProxy link = cluster.interpose(incomplete);
+            link.rejectConnections(true);
+            LogOptions options = cluster.options(3, 2);
+            BookKeeper client =
+                    new BookKeeper(BookKeeperLogStore.configuration(options).setDelayEnsembleChange(true));
+            try (link;
+                    BookKeeperMetadata metadata = BookKeeperMetadata.connect(options);
+                    var replication = client.getLedgerManagerFactory().newLedgerUnderreplicationManager()) {
+                replication.disableLedgerReplication();
+                // BookKeeper assigns replacements in ensemble order, which is random.
+                List<LedgerHandle> ledgers = new ArrayList<>();
+                for (int i = 0; i < 8; i++) {
+                    ledgers.add(client.createLedger(3, 3, 2, BookKeeper.DigestType.CRC32C, new byte[0]));
+                }
+                for (LedgerHandle ledger : ledgers) {
+                    ledger.addEntry(ENTRY);
+                    ledger.close();
+                }
+                link.rejectConnections(false);
+                cluster.start(spare, RACK_A, withShortTimeout(Optional.empty()));
+                cluster.stop(lost);
+
+                replication.enableLedgerReplication();
+
+                BookieId lostId = BookieId.parse(cluster.id(lost));
+                await(() -> metadata.ledgers().stream()
+                        .noneMatch(ledger -> ledger.getEnsembleAt(0).contains(lostId)));
+                cluster.stop(0, spare);
+                for (LedgerHandle ledger : ledgers) {
+                    assertThat(ledger.readEntries(0, 0).nextElement().getEntry())
+                            .isEqualTo(ENTRY);
+                }
+            } finally {
+                client.close();
+            }
+        } finally {
+            cluster.close();
+        }
+    }
+
+    private static UnaryOperator<BookieOptions> withShortTimeout(Optional<ProcessCertificate> tls) {
+        return plain -> new BookieOptions(
+                plain.directory(),
+                plain.zooKeeper(),
+                plain.host(),
+                plain.advertised(),
+                plain.port(),
+                tls,
+                Duration.ofSeconds(4),
+                Optional.empty());
     }
 
     /** Omits ensembles that start after the last entry: the report does not wait for their replacement. */
