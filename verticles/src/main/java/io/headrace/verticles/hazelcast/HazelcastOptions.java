@@ -58,7 +58,7 @@ public record HazelcastOptions(
                 .setProperty("hazelcast.io.thread.count", "1");
         config.getMemberAttributeConfig().setAttribute(VERTX_NODE_ID, nodeId).setAttribute(CLUSTER_ID, clusterId);
         config.getMetricsConfig().setEnabled(false);
-        config.getSerializationConfig().setJavaSerializationFilterConfig(errorResponsesOnly());
+        config.getSerializationConfig().setJavaSerializationFilterConfig(protocolClassesOnly());
         JoinConfig join = config.getNetworkConfig()
                 .setPort(port)
                 .setPortAutoIncrement(false)
@@ -71,15 +71,17 @@ public record HazelcastOptions(
     }
 
     /**
-     * Rejects Java deserialization, except for Hazelcast's error responses. Members send these as serialized exceptions,
-     * and retry operations depending on their type.
+     * Rejects Java deserialization, except for the classes that Hazelcast's own protocol needs. Members send error responses
+     * as serialized exceptions, and retry operations depending on their type. Before several members merge into another
+     * cluster after a split, they agree on a serialized {@code ClusterState}.
      */
-    private static JavaSerializationFilterConfig errorResponsesOnly() {
+    private static JavaSerializationFilterConfig protocolClassesOnly() {
         return new JavaSerializationFilterConfig()
                 .setDefaultsDisabled(true)
                 .setWhitelist(new ClassFilter()
                         .addPackages("com.hazelcast.spi.exception")
                         .addClasses(
+                                "com.hazelcast.cluster.ClusterState",
                                 "com.hazelcast.core.HazelcastException",
                                 "com.hazelcast.core.HazelcastInstanceNotActiveException",
                                 "com.hazelcast.core.MemberLeftException",
@@ -87,6 +89,7 @@ public record HazelcastOptions(
                                 "com.hazelcast.internal.cluster.impl.ClusterTopologyChangedException",
                                 "com.hazelcast.version.MemberVersion",
                                 "java.io.IOException",
+                                "java.lang.Enum",
                                 "java.lang.Throwable",
                                 "java.lang.Exception",
                                 "java.lang.RuntimeException",

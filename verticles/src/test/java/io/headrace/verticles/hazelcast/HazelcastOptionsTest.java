@@ -16,8 +16,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -55,7 +58,7 @@ final class HazelcastOptionsTest {
     }
 
     @Test
-    void deserializesOnlyErrorResponses() {
+    void deserializesErrorResponsesButNotOtherClasses() {
         assertThat(roundTrip(new PartitionMigratingException("retry"))).isInstanceOf(PartitionMigratingException.class);
         assertThat(roundTrip(new MemberLeftException(hazelcast.getCluster().getLocalMember())))
                 .isInstanceOf(MemberLeftException.class);
@@ -73,6 +76,42 @@ final class HazelcastOptionsTest {
             eventually(() -> directory.status().error().orElse("").contains("cluster-a"));
             eventually(() -> directory.status().nodes().isEmpty());
         }
+    }
+
+    @Test
+    void mergesSplitWithSeveralMembersOnEachSide() {
+        List<Endpoint> all = Stream.generate(() -> new Endpoint("127.0.0.1", TestPorts.next()))
+                .limit(4)
+                .toList();
+        AtomicBoolean isSplit = new AtomicBoolean(true);
+        List<HazelcastInstance> members = new ArrayList<>();
+        try {
+            for (List<Endpoint> side : List.of(all.subList(0, 2), all.subList(2, 4))) {
+                for (Endpoint own : side) {
+                    HazelcastOptions options = new HazelcastOptions(
+                            "split",
+                            "cluster-c",
+                            "node-" + own.port(),
+                            own.host(),
+                            own.port(),
+                            own,
+                            () -> isSplit.get() ? side.subList(0, 1) : all);
+                    members.add(Hazelcast.newHazelcastInstance(options.toConfig()));
+                }
+            }
+            awaitClusterSize(members, 2);
+
+            isSplit.set(false);
+
+            awaitClusterSize(members, 4);
+        } finally {
+            members.forEach(member -> member.getLifecycleService().terminate());
+        }
+    }
+
+    private static void awaitClusterSize(List<HazelcastInstance> members, int size) {
+        eventually("each member sees " + size + " members", () -> members.stream()
+                .allMatch(member -> member.getCluster().getMembers().size() == size));
     }
 
     private static Object roundTrip(Object value) {
