@@ -29,7 +29,7 @@ final class ClusterTraffic implements AutoCloseable {
     private static final long OUTAGE_SECONDS = 4;
 
     /** The deadline outlasts any fault, so every operation must eventually succeed. */
-    private static final WriterOptions WRITER_OPTIONS = WriterOptions.defaults().withDeadline(Duration.ofMinutes(5));
+    static final WriterOptions WRITER_OPTIONS = WriterOptions.defaults().withDeadline(Duration.ofMinutes(5));
 
     private final HeadraceClient client;
     private final List<Workload> workloads = new ArrayList<>();

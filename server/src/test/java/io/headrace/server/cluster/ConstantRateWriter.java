@@ -8,8 +8,6 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
-import io.headrace.client.WriterOptions;
-import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +42,7 @@ final class ConstantRateWriter implements AutoCloseable {
         this.stream = stream;
         eventBytes = bytes;
         intervalNanos = TimeUnit.SECONDS.toNanos(KEYS) / perSecond;
-        writer = client.writer(
-                stream, Serializers.bytes(), WriterOptions.defaults().withDeadline(Duration.ofMinutes(3)));
+        writer = client.writer(stream, Serializers.bytes(), ClusterTraffic.WRITER_OPTIONS);
     }
 
     /** Creates a stream and starts writing events of the given size at the given rate. */
