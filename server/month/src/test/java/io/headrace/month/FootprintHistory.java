@@ -8,6 +8,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,9 +21,12 @@ import java.util.function.BinaryOperator;
 import java.util.stream.LongStream;
 import org.assertj.core.api.SoftAssertions;
 import org.rocksdb.Options;
+import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 
 /** Measures the server's state every day, and checks that it does not grow during the last week. */
 final class FootprintHistory {
@@ -30,6 +34,12 @@ final class FootprintHistory {
     private static final int WINDOW_DAYS = 3;
 
     private static final int MANIFEST_HEADER_BYTES = 13;
+
+    /** The map in which {@code InlineDataStore} keeps the content of small segments. */
+    private static final long INLINE_MAP = Long.MAX_VALUE - 2;
+
+    /** A partition has two checkpoints, each with up to two copies. */
+    private static final int COPIES_PER_ROW = 4;
 
     /** The number of final days that are compared. A restart during them would hide growth of the heap. */
     static final int COMPARED_DAYS = 7 + WINDOW_DAYS;
@@ -40,6 +50,9 @@ final class FootprintHistory {
         ROWS(150),
         FILES(50),
         SNAPSHOT_BYTES(5_000),
+        /** The logs of reader groups grow until they are compacted at 512 KiB, which can take weeks. */
+        INLINE_BYTES(120_000),
+        /** The tolerance is in addition to the growth of the inline data. */
         CHECKPOINT_BYTES(120_000);
 
         final long tolerance;
@@ -66,7 +79,7 @@ final class FootprintHistory {
                 values.put(Measure.SNAPSHOT_BYTES, largestSnapshot(files.keySet()));
                 values.put(
                         Measure.CHECKPOINT_BYTES, sizes(files, "checkpoints/").sum());
-                values.put(Measure.ROWS, countRows());
+                values.putAll(measureRows());
                 return true;
             } catch (IOException | UncheckedIOException | RocksDBException deletedConcurrently) {
                 return false;
@@ -102,8 +115,9 @@ final class FootprintHistory {
         return largest;
     }
 
-    private long countRows() throws IOException, RocksDBException {
+    private Map<Measure, Long> measureRows() throws IOException, RocksDBException {
         long rows = 0;
+        long inlineBytes = 0;
         for (Path directory : rowDatabases()) {
             try (Options options = new Options();
                     RocksDB database = RocksDB.openReadOnly(options, directory.toString());
@@ -111,9 +125,21 @@ final class FootprintHistory {
                 for (row.seekToFirst(); row.isValid(); row.next()) {
                     rows++;
                 }
+                inlineBytes += compressedInlineBytes(database);
             }
         }
-        return rows;
+        return Map.of(Measure.ROWS, rows, Measure.INLINE_BYTES, inlineBytes);
+    }
+
+    private static long compressedInlineBytes(RocksDB database) {
+        try (Slice start = firstKeyOf(INLINE_MAP);
+                Slice end = firstKeyOf(INLINE_MAP + 1)) {
+            return database.getApproximateSizes(List.of(new Range(start, end)), SizeApproximationFlag.INCLUDE_FILES)[0];
+        }
+    }
+
+    private static Slice firstKeyOf(long map) {
+        return new Slice(ByteBuffer.allocate(Long.BYTES).putLong(map).array());
     }
 
     /** Returns the database of each partition's latest owner, which is in {@code PARTITION/rows-EPOCH-NUMBER}. */
@@ -136,14 +162,16 @@ final class FootprintHistory {
     /** Compares the last days with the same weekdays of the week before. */
     void assertFlat() {
         int last = samples.size() - 1;
+        long inlineGrowth = Math.max(0, lowest(Measure.INLINE_BYTES, last) - lowest(Measure.INLINE_BYTES, last - 7));
 
         SoftAssertions.assertSoftly(softly -> {
             for (Measure measure : Measure.values()) {
                 long before = lowest(measure, last - 7);
+                long explained = measure == Measure.CHECKPOINT_BYTES ? COPIES_PER_ROW * inlineGrowth : 0;
                 softly.assertThat(before).as("%s", measure).isPositive();
                 softly.assertThat(lowest(measure, last) - before)
                         .as("growth of %s in the last week, from %d", measure, before)
-                        .isLessThanOrEqualTo(measure.tolerance);
+                        .isLessThanOrEqualTo(explained + measure.tolerance);
             }
         });
     }
