@@ -51,7 +51,7 @@ final class FootprintHistory {
         FILES(50),
         SNAPSHOT_BYTES(5_000),
         /** The logs of reader groups grow until they are compacted at 512 KiB, which can take weeks. */
-        INLINE_BYTES(120_000),
+        INLINE_BYTES(60_000),
         /** The tolerance is in addition to the growth of the inline data. */
         CHECKPOINT_BYTES(120_000);
 
