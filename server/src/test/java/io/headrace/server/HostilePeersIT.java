@@ -74,7 +74,7 @@ final class HostilePeersIT {
             assertThat(server.errorLines())
                     .noneMatch(line -> line.contains("ERROR"))
                     .anyMatch(line -> line.contains("ControlConnectionManager: Closed connection from"))
-                    .anyMatch(line -> line.contains("protocol violation: First received frame"));
+                    .anyMatch(line -> line.contains("broken connection: First received frame"));
         }
     }
 

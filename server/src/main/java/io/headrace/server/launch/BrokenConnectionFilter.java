@@ -34,7 +34,7 @@ public final class BrokenConnectionFilter extends TurboFilter {
         if (message == null || level != Level.ERROR || !logger.getName().equals(LOGGER)) {
             return FilterReply.NEUTRAL;
         }
-        log.warn("Closed connection after a protocol violation: {}", message);
+        log.warn("Closed a broken connection: {}", message);
         return FilterReply.DENY;
     }
 }
