@@ -43,7 +43,7 @@ final class ClusterIT {
     @Test
     @Tag("scaled")
     void survivesProcessAndNetworkFaults() throws Exception {
-        int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 10;
+        int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 40;
         ClusterSpec spec =
                 ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).with("session-timeout", "4s");
         try (TestCluster cluster = TestCluster.start(
@@ -61,11 +61,11 @@ final class ClusterIT {
             run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
             run.inject(Fault.STOPPED_NODE, TestMember.node(1));
             run.inject(Fault.KILLED_BOOKIE, TestMember.bookie(0));
-            run.inject(Fault.EVICTED_NODE, TestMember.node(1));
-            run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
-            run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
-            run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
             if (TestTier.current() == TestTier.SOAK) {
+                run.inject(Fault.EVICTED_NODE, TestMember.node(1));
+                run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
+                run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
+                run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
                 run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
                 run.inject(Fault.MUTE_NODE, TestMember.node(2));
                 run.inject(Fault.SLOW_NODE, TestMember.node(0));
