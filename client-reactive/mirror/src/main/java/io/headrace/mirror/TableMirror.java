@@ -126,8 +126,7 @@ final class TableMirror {
     static Future<List<String>> segmentsOnTarget(MirrorTarget target, String scope) {
         return target.contents().tableSegments(scope).map(listed -> {
             if (listed.isEmpty()) {
-                throw new RejectedException(
-                        "the target must be Headrace 0.3 or later; upgrade it, or use the mirror command of its version");
+                throw new RejectedException(MirrorTarget.TOO_OLD);
             }
             return listed.get().stream().filter(TableMirror::isAddressable).toList();
         });

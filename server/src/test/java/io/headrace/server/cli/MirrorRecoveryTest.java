@@ -5,6 +5,8 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableName;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.Mirror;
@@ -14,9 +16,11 @@ import io.headrace.mirror.MirrorListener;
 import io.headrace.mirror.MirrorSelection;
 import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.server.TestServer;
+import io.headrace.testkit.net.FaultProxy;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -198,6 +202,35 @@ final class MirrorRecoveryTest extends CommandTest {
         assertThat(fails(restore)).contains("points/" + point.getFileName());
         assertThat(ok(restore + " --source-lost").err())
                 .contains(scope + "/table is empty", scope + "/readers is missing", "may lack their last events");
+    }
+
+    @Test
+    void ownsNewTablesEvenIfMirrorReceivesNoResponse() {
+        ok("scope create " + scope);
+        UUID id = UUID.randomUUID();
+        TableName table = new TableName(scope, "table");
+        String segment = scope + "/index/0";
+        try (FaultProxy proxy = FaultProxy.to(server.controller().getPort());
+                MirrorEndpoints interrupted = MirrorEndpoints.open(
+                        null, new Location.Server(ClientOptions.of(URI.create("tcp://" + proxy.address()))), id);
+                MirrorEndpoints restarted = connect(server, id)) {
+            interrupted.await(() -> interrupted.target().contents().tables(scope));
+            proxy.hold(FaultProxy.Direction.TO_CLIENT);
+            interrupted.await(() -> Future.succeededFuture(List.of(
+                    interrupted.target().createTable(table, TableConfiguration.of(3, 2, 0)),
+                    interrupted.target().createTableSegment(segment, 0))));
+
+            // A mirror can delete only what it owns.
+            MirrorTarget target = restarted.target();
+            eventually(
+                    table,
+                    () -> restarted.await(
+                            () -> target.deleteTable(table).map(true).otherwise(false)));
+            eventually(
+                    segment,
+                    () -> restarted.await(
+                            () -> target.deleteTableSegment(segment).map(true).otherwise(false)));
+        }
     }
 
     @Test

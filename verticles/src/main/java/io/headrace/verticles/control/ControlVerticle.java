@@ -6,6 +6,8 @@ import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
 import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorSegmentStep;
+import io.headrace.codecs.control.MirroredTableRequest;
+import io.headrace.codecs.control.MirroredTableResponse;
 import io.headrace.codecs.control.ProblemsRequest;
 import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.ScopesRequest;
@@ -213,6 +215,12 @@ public final class ControlVerticle extends VerticleBase {
                 MirrorSegmentStep.getDefaultInstance(),
                 MirrorSegmentResponse.getDefaultInstance(),
                 new MirrorSegmentHandler(segments)));
+        procedures.add(new Procedure<>(
+                "createMirroredTable",
+                MirroredTableRequest.getDefaultInstance(),
+                MirroredTableResponse.getDefaultInstance(),
+                (request, caller, responder) ->
+                        new MirroredTableCreator(target, segments, request, responder).start()));
         procedures.add(new Procedure<>(
                 "listTableSegments",
                 TableSegmentsRequest.getDefaultInstance(),

@@ -45,6 +45,7 @@ import io.headrace.codecs.control.ListOpenTxnRequest;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorStep;
+import io.headrace.codecs.control.MirroredTableRequest;
 import io.headrace.codecs.control.PingTxnRequest;
 import io.headrace.codecs.control.PrepareTxnRequest;
 import io.headrace.codecs.control.ProblemsRequest;
@@ -181,6 +182,7 @@ final class ProcedureActions {
             entry("updateSubscriberStreamCut", SubscriberStreamCut.class, ProcedureActions::releaseData),
             entry("mirrorStream", MirrorStep.class, request -> on(MIRROR_STREAM, request.getStreamInfo())),
             entry("mirrorSegment", MirrorSegmentStep.class, ProcedureActions::mirrorSegment),
+            entry("createMirroredTable", MirroredTableRequest.class, ProcedureActions::createMirroredTable),
             entry("listTableSegments", TableSegmentsRequest.class, request -> READ_SCOPE.on(request.getScope())),
             entry("listProblems", ProblemsRequest.class, request -> ADMINISTER.onServer()),
             entry("getMirror", StreamInfo.class, request -> ADMINISTER.onServer()),
@@ -252,9 +254,19 @@ final class ProcedureActions {
 
     /** A mark changes with every watermark, so attribute updates are treated like data and are not audited. */
     private static Action mirrorSegment(MirrorSegmentStep step) {
-        SegmentName name =
-                SegmentName.parse(step.getSegment()).orElseGet(() -> SegmentName.of("", step.getSegment(), 0));
-        return step.hasAttribute() ? ADMINISTER.onServer() : MIRROR_STREAM.on(name.scope(), name.stream());
+        return step.hasAttribute() ? ADMINISTER.onServer() : mirrorInto(step.getSegment());
+    }
+
+    private static Action createMirroredTable(MirroredTableRequest request) {
+        return request.hasTable()
+                ? MIRROR_STREAM.on(
+                        request.getTable().getScope(), request.getTable().getKvtName())
+                : mirrorInto(request.getSegment().getName());
+    }
+
+    private static Action mirrorInto(String segment) {
+        SegmentName name = SegmentName.parse(segment).orElseGet(() -> SegmentName.of("", segment, 0));
+        return MIRROR_STREAM.on(name.scope(), name.stream());
     }
 
     /** As in Pravega, a request for segments counts as writing unless the client opts out of the included token. */

@@ -14,6 +14,7 @@ import io.headrace.codecs.control.DeleteScopeStatus;
 import io.headrace.codecs.control.DeleteStreamStatus;
 import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorState;
+import io.headrace.codecs.control.MirroredTableResponse;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ScaleResponse;
 import io.headrace.codecs.control.ScopeConfigured;
@@ -46,6 +47,7 @@ final class ProcedureOutcomes {
             entry(DeleteKVTableStatus.class, response -> response.getStatus() == DeleteKVTableStatus.Status.SUCCESS),
             entry(ScaleResponse.class, response -> response.getStatus() == ScaleResponse.ScaleStreamStatus.STARTED),
             entry(MirrorSegmentResponse.class, MirrorSegmentResponse::getApplied),
+            entry(MirroredTableResponse.class, response -> true),
             entry(ScopeConfigured.class, response -> true),
             entry(MirrorState.class, response -> true));
 

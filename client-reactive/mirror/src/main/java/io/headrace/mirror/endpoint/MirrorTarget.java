@@ -19,6 +19,9 @@ import java.util.UUID;
  * loop.
  */
 public interface MirrorTarget {
+    /** The error message for a server that lacks a call that this mirror needs. */
+    String TOO_OLD = "the target must be Headrace 0.4 or later; upgrade it, or use the mirror command of its version";
+
     /** Returns a view of the target's contents, including resources that are not mirrored. */
     MirrorSource contents();
 

@@ -5,15 +5,20 @@ import static io.headrace.client.internal.control.StreamMetadataCalls.toProto;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableName;
 import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.control.GrpcStatusMapper;
 import io.headrace.client.internal.control.StreamConfigConverter;
 import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.control.TableCalls;
 import io.headrace.client.internal.format.Watermark;
 import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.codecs.control.MirrorBegin;
@@ -26,10 +31,13 @@ import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorState;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.MirrorWatermark;
+import io.headrace.codecs.control.MirroredTableRequest;
+import io.headrace.codecs.control.MirroredTableResponse;
 import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentOffset;
 import io.headrace.codecs.control.SegmentRange;
 import io.headrace.mirror.endpoint.Lag;
+import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.mirror.endpoint.StreamEpoch;
 import io.vertx.core.Future;
 import java.util.List;
@@ -130,6 +138,28 @@ public final class MirrorCalls {
                                 .setId(attribute.toString())
                                 .setValue(value)
                                 .setExpected(expected)));
+    }
+
+    /** Creates a key-value table that belongs to this mirror. Leaves an existing table unchanged. */
+    public Future<Void> createTable(TableName table, TableConfiguration settings) {
+        return create(MirroredTableRequest.newBuilder().setTable(TableCalls.toProto(table, settings)));
+    }
+
+    /** Creates a table segment that belongs to this mirror. Leaves an existing segment unchanged. */
+    public Future<Void> createTableSegment(String segment, int keyLength) {
+        return create(MirroredTableRequest.newBuilder()
+                .setSegment(MirroredTableRequest.Segment.newBuilder()
+                        .setName(segment)
+                        .setKeyLength(keyLength)));
+    }
+
+    private Future<Void> create(MirroredTableRequest.Builder request) {
+        request.setMirror(mirror.toString());
+        return controller
+                .call("createMirroredTable", request.build(), MirroredTableResponse.getDefaultInstance())
+                .recover(cause -> Future.failedFuture(
+                        GrpcStatusMapper.isUnimplemented(cause) ? new RejectedException(MirrorTarget.TOO_OLD) : cause))
+                .mapEmpty();
     }
 
     /** Reserves a table segment for this mirror. It must be empty, or already reserved. */

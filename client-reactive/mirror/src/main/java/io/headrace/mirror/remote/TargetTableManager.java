@@ -8,12 +8,8 @@ import io.headrace.client.TableName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.TableCalls;
-import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.codecs.wire.FailureReply.SegmentAlreadyExists;
 import io.headrace.codecs.wire.MirrorTableClaim;
-import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
-import io.headrace.codecs.wire.TableRequest.CreateTableSegment;
 import io.headrace.codecs.wire.TableRequest.DeleteTableSegment;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.TableSegmentState;
@@ -47,20 +43,19 @@ final class TargetTableManager {
     }
 
     Future<Void> create(TableName table, TableConfiguration settings) {
-        return tables.create(table, settings)
-                .compose(isNew -> contents.configuration(table))
+        return calls.createTable(table, settings)
+                .compose(done -> contents.configuration(table))
                 .compose(existing -> existing.equals(settings)
                         ? contents.segments(table).compose(segments -> claim(table, segments))
                         : delete(table).compose(deleted -> create(table, settings)));
     }
 
     private Future<Void> claim(TableName table, List<String> segments) {
-
         return isOwned(segments.get(0))
                 .compose(isOwned -> isOwned ? claimAll(segments) : claimIfEmpty(table, segments));
     }
 
-    /** Claims a new table, or one that a mirror created just before it exited. */
+    /** Claims a table that an application has created, or that the server created just before it failed. */
     private Future<Void> claimIfEmpty(TableName table, List<String> segments) {
         List<Future<TableSegmentState>> states =
                 segments.stream().map(contents::tableState).toList();
@@ -88,12 +83,8 @@ final class TargetTableManager {
     }
 
     Future<Void> createSegment(String segment, int keyLength) {
-        return resources
-                .stores()
-                .request(segment, (id, token) -> new CreateTableSegment(id, segment, token, false, keyLength, 0))
-                .compose(reply -> reply instanceof SegmentCreated || reply instanceof SegmentAlreadyExists
-                        ? claimSegment(segment)
-                        : Future.failedFuture(StoreConnectionPool.toError(segment, reply)))
+        return calls.createTableSegment(segment, keyLength)
+                .compose(done -> claimSegment(segment))
                 .compose(claimed -> contents.tableState(segment))
                 .compose(existing -> existing.keyLength() == keyLength
                         ? Future.succeededFuture()

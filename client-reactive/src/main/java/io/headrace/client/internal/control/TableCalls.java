@@ -32,8 +32,9 @@ public final class TableCalls {
         this.controller = controller;
     }
 
-    public Future<Boolean> create(TableName table, TableConfiguration settings) {
-        KeyValueTableConfig request = KeyValueTableConfig.newBuilder()
+    /** Returns the message that describes a new table. */
+    public static KeyValueTableConfig toProto(TableName table, TableConfiguration settings) {
+        return KeyValueTableConfig.newBuilder()
                 .setScope(table.scope())
                 .setKvtName(table.name())
                 .setPartitionCount(settings.partitions())
@@ -41,8 +42,11 @@ public final class TableCalls {
                 .setSecondaryKeyLength(settings.secondaryKeyBytes())
                 .setRolloverSizeBytes(settings.rolloverBytes())
                 .build();
+    }
+
+    public Future<Boolean> create(TableName table, TableConfiguration settings) {
         return controller
-                .call("createKeyValueTable", request, CreateKeyValueTableStatus.getDefaultInstance())
+                .call("createKeyValueTable", toProto(table, settings), CreateKeyValueTableStatus.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
                     case SUCCESS -> Future.succeededFuture(true);
                     case TABLE_EXISTS -> Future.succeededFuture(false);
