@@ -54,7 +54,8 @@ public final class HeadraceSourceReader<T>
     private HeadraceSourceReader(
             SharedClient client, SourceSettings settings, EventEmitter<T> emitter, SourceReaderContext context) {
         super(
-                splitReaderSupplier(client, settings, context.metricGroup()),
+                new SegmentFetcherManager(
+                        splitReaderSupplier(client, settings, context.metricGroup()), context.getConfiguration()),
                 emitter,
                 context.getConfiguration(),
                 context);
@@ -147,6 +148,12 @@ public final class HeadraceSourceReader<T>
         if (output != null) {
             holds.applyTo(output, !isBounded && open.isEmpty());
         }
+    }
+
+    @Override
+    public void notifyNoMoreSplits() {
+        ((SegmentFetcherManager) splitFetcherManager).notifyNoMoreSplits();
+        super.notifyNoMoreSplits();
     }
 
     @Override
