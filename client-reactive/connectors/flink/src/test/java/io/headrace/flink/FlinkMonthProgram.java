@@ -1,31 +1,44 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
 import io.headrace.testkit.process.ClientProgram;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.RestartStrategyOptions;
 import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.runtime.taskmanager.Task;
 import org.apache.flink.runtime.testutils.MiniClusterResourceConfiguration;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.test.util.MiniClusterWithClientResource;
+import org.apache.flink.util.ExceptionUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** The Flink jobs of the month test, which resume from their savepoints. Arguments: controller, scope, token file. */
 final class FlinkMonthProgram implements ClientProgram {
     private static final BlockingQueue<String> RECEIVED = new LinkedBlockingQueue<>();
+
+    /** Flink may report a consequence of a task's failure as the job's, and then only the log has the cause. */
+    private static final Queue<String> TASK_FAILURES = new ConcurrentLinkedQueue<>();
 
     private final String controller;
     private final Path tokenFile;
@@ -47,7 +60,19 @@ final class FlinkMonthProgram implements ClientProgram {
                         .setNumberSlotsPerTaskManager(2)
                         .build())
                 .before();
+        recordTaskFailures();
         new FlinkMonthProgram(arguments[0], Path.of(arguments[2])).serve();
+    }
+
+    private static void recordTaskFailures() {
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                TASK_FAILURES.add(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+            }
+        };
+        appender.start();
+        ((Logger) LoggerFactory.getLogger(Task.class)).addAppender(appender);
     }
 
     @Override
@@ -72,6 +97,7 @@ final class FlinkMonthProgram implements ClientProgram {
                 .uid("source")
                 .filter(event -> RECEIVED.add(event))
                 .sinkTo(new DiscardingSink<>());
+        TASK_FAILURES.clear();
         job = env.executeAsync();
         result = job.getJobExecutionResult();
     }
@@ -82,7 +108,8 @@ final class FlinkMonthProgram implements ClientProgram {
         List<String> received = new ArrayList<>();
         RECEIVED.drainTo(received);
         if (hasEnded) {
-            assertThatThrownBy(result::join).hasStackTraceContaining("failOnDataLoss(false)");
+            String failure = ExceptionUtils.stringifyException(catchThrowable(result::join));
+            eventually(failure, () -> (failure + TASK_FAILURES).contains("failOnDataLoss(false)"));
             received.add(DATA_LOSS);
             job = null;
         }
