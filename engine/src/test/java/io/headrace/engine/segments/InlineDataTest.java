@@ -18,6 +18,7 @@ import io.headrace.tiering.TestChunkClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.LongStream;
@@ -176,6 +177,24 @@ class InlineDataTest {
                 .extracting(Segment::extents)
                 .extracting(ExtentList::count)
                 .isEqualTo(1);
+    }
+
+    @Test
+    void packsShortRunsOfTinyRowsBetweenChunks() {
+        for (int run : List.of(9, 1, 3)) {
+            flushSlowly(run, 10);
+            flushSlowly(1, 20_000);
+        }
+        flushSlowly(2, 10);
+        partition.crash();
+
+        assertStored(3, 150);
+        partition.assertContents(FIRST, 0);
+        assertThat(copyState().find(FIRST))
+                .extracting(Segment::extents)
+                .extracting(ExtentList::count)
+                .as("three packed rows, three chunks and two rows of the unfinished run")
+                .isEqualTo(8);
     }
 
     @Test

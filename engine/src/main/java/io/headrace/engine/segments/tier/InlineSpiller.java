@@ -160,19 +160,28 @@ final class InlineSpiller {
         return Objects.requireNonNull(segment.extents()).liveBytes(piece, segment.startOffset(), segment.length());
     }
 
-    /** Packs the first run of tiny pieces. Returns false if there is none. */
+    /** Packs the first run of tiny pieces that is full, or that a chunk has ended. Returns false if there is none. */
     private boolean pack(Segment segment, List<Integer> pieces, Turn<SegmentCommand, SegmentReply> turn) {
         List<Integer> tiny = pieces.stream()
                 .filter(piece -> liveBytes(segment, piece)
                         < Math.min(MAX_PACKED_PIECE_BYTES, tier.inlineLimits().flushBytes() / PACK_DIVISOR))
                 .toList();
-        for (int end = PIECES_PER_PACK; end <= tiny.size() && tier.mayInline().getAsBoolean(); end++) {
-            if (tiny.get(end - 1) - tiny.get(end - PIECES_PER_PACK) < PIECES_PER_PACK) {
-                state.inline().pack(segment, tiny.subList(end - PIECES_PER_PACK, end), turn);
+        int start = 0;
+        for (int i = 1; i < tiny.size() && tier.mayInline().getAsBoolean(); i++) {
+            int piece = tiny.get(i);
+            if (piece != tiny.get(i - 1) + 1) {
+                start = i;
+            } else if (i + 1 - start == PIECES_PER_PACK || precedesChunk(segment, piece)) {
+                state.inline().pack(segment, tiny.subList(start, i + 1), turn);
                 return true;
             }
         }
         return false;
+    }
+
+    private static boolean precedesChunk(Segment segment, int piece) {
+        ExtentList extents = Objects.requireNonNull(segment.extents());
+        return piece + 1 < extents.count() && extents.isInStorage(piece + 1);
     }
 
     private void spill(Segment segment, List<Integer> pieces, long committedFrame) {
