@@ -116,7 +116,7 @@
           <outputDirectory>${distribution}/lib</outputDirectory>
           <archive>
             <manifest>
-              <!-- An explicit class path ensures that stale jars in lib/ are never loaded. -->
+              <!-- An explicit class path ensures that other jars in lib/ are never loaded. -->
               <addClasspath>true</addClasspath>
               <mainClass>io.headrace.server.launch.Main</mainClass>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
@@ -196,6 +196,25 @@
                 <unzip src="${org.apache.druid:druid-processing:jar:tests}" dest="${project.build.outputDirectory}" overwrite="false">
                   <patternset includes="wikipedia/wikiticker-*"/>
                 </unzip>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The examples use lib/* as their class path, where the jars of an earlier version could hide the current ones. -->
+            <id>remove-stale-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <pathconvert property="current.jars" refid="maven.runtime.classpath" pathsep=",">
+                  <flattenmapper/>
+                </pathconvert>
+                <delete>
+                  <fileset dir="${distribution}/lib" includes="*.jar" excludes="${current.jars},headrace-cli.jar,headrace-server.jar"
+                           erroronmissingdir="false"/>
+                </delete>
               </target>
             </configuration>
           </execution>
