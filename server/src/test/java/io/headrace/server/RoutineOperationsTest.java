@@ -31,6 +31,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -111,6 +113,7 @@ final class RoutineOperationsTest {
             run(server, "compact");
             append(server, kept);
         }
+        moveOutdatedCopiesToSameSecond();
         shell(copy);
         for (String directory : List.of(
                 "journal",
@@ -355,6 +358,18 @@ final class RoutineOperationsTest {
             return false;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Simulates a fast machine, which changes files within the second in which their copied versions were written. */
+    private void moveOutdatedCopiesToSameSecond() throws IOException {
+        for (Path original : DirectoryTrees.files(data)) {
+            Path copy = backup.resolve(data.relativize(original));
+            if (Files.exists(copy) && Files.mismatch(original, copy) >= 0) {
+                Instant changed = Files.getLastModifiedTime(original).toInstant();
+                Instant second = changed.truncatedTo(ChronoUnit.SECONDS);
+                Files.setLastModifiedTime(copy, FileTime.from(second.equals(changed) ? second.plusMillis(1) : second));
+            }
         }
     }
 

@@ -37,7 +37,8 @@ final class VerifyBackupCommand extends ServerCommand {
         settings.get(Settings.TIER2).ifPresent(address -> out.println("long-term storage: " + address));
         BackupVerifier.Result result = new BackupVerifier(directory, settings, out::println).run();
         if (result.problems() > 0) {
-            throw CommandException.failed(directory + " failed verification; copy the stopped server again");
+            throw CommandException.failed(
+                    directory + " failed verification; copy the stopped server to an empty directory");
         }
         out.println(directory + " can be restored: verified " + result.journalBytes() + " bytes in the journal and "
                 + result.chunkBytes() + " in long-term storage");
