@@ -70,14 +70,17 @@ final class AutoRecoveryTest {
                 cluster.start(3, RACK_A, secured);
                 replication.enableLedgerReplication();
                 await(() -> ReplicationReport.read(metadata).isHealthy());
-                Set<BookieId> onePerRack = Set.of(BookieId.parse(cluster.id(0)), BookieId.parse(cluster.id(2)));
+                // The log replaces its open ledger, and may choose either bookie of rack A for the new one.
+                List<Set<BookieId>> onePerRack = List.of(
+                        Set.of(BookieId.parse(cluster.id(0)), BookieId.parse(cluster.id(2))),
+                        Set.of(BookieId.parse(cluster.id(3)), BookieId.parse(cluster.id(2))));
                 // The report does not wait for the empty ledger that the log has created for its next rollover.
                 List<Long> needed = ReplicationReport.neededLedgers(metadata, "test");
                 assertThat(metadata.ledgers())
                         .filteredOn(ledger -> needed.contains(ledger.getLedgerId()))
                         .hasSizeGreaterThan(10)
                         .flatMap(AutoRecoveryTest::ensemblesWithEntries)
-                        .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isEqualTo(onePerRack));
+                        .allSatisfy(ensemble -> assertThat(Set.copyOf(ensemble)).isIn(onePerRack));
                 assertThat(logs.await(logs.<Boolean>call(callback -> callback.done(idle.failure() == null))))
                         .as("the idle log is still open")
                         .isTrue();
