@@ -5,7 +5,7 @@
 
   <groupId>io.headrace</groupId>
   <artifactId>headrace-parent</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Headrace</name>
   <description>A streaming store: durable, ordered, elastic, tiered, and wire-compatible with Pravega clients.</description>

@@ -6,7 +6,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.headrace</groupId>
   <artifactId>headrace-kafka-peer</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Headrace Benchmarks: Kafka Dependencies</name>
 
