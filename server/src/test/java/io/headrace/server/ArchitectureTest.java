@@ -287,6 +287,9 @@ final class ArchitectureTest {
             .and()
             .areDeclaredInClassesThat()
             .resideOutsideOfPackage(GENERATED)
+            // Part of ByteBudget, which the previous rule keeps out of state machines.
+            .and()
+            .areNotDeclaredIn("io.headrace.codecs.flow.OwnerShares")
             .should()
             .haveModifier(SYNCHRONIZED);
 

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.flow;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import io.headrace.codecs.flow.OwnerShares.Request;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -18,32 +18,39 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #reserve(long)}, for data that is already in memory. It always succeeds, even above the limit.
  *       <i>Backpressure</i> enforces the limit: callers stop reading from their peers while the budget {@link #isFull},
  *       and resume at the low-water mark. The limit is therefore exceeded by at most one read per caller.
- *   <li>{@link #reserve(long, Runnable)}, for work that can be delayed. Requests are granted in FIFO order, so large
- *       ones are not starved.
+ *   <li>{@link #reserve(long, Runnable)}, for work that can be delayed. Owners take turns, and each owner's
+ *       requests are granted in FIFO order, so large ones are not starved.
  *   <li>{@link #tryReserve}, for work that can be rejected.
  * </ul>
  *
- * <p>Budgets form a tree: bytes in flight in a child also count against its parent. Connection budgets are children of
- * a node or listener budget.
+ * <p>Budgets form a tree: bytes in flight in a child also count against its parent. In a server, the levels are the
+ * node, the account, the subject ({@link #shareOf}) and the connection ({@link #child}).
+ *
+ * <p>A share is a multiple of the capacity that remains <i>free</i>: one for a subject, and seven for an account with all its
+ * subjects. One busy subject therefore gets half of the budget, <i>n</i> get 1/(<i>n</i> + 1) each, and a newcomer finds free
+ * capacity even if they never release theirs. See Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory
+ * Packet Switches" (1998).
  *
  * <p>Budgets do not manage connections. In a server, {@code UnsentBytesLimiter} disconnects peers that hold capacity for which
  * other peers are waiting.
  *
- * <p>Non-blocking and thread-safe, except that a {@linkplain #confinedChild confined} child is restricted to one
+ * <p>Never waits for capacity on the calling thread. Thread-safe, except that a {@linkplain #confinedChild confined} child is restricted to one
  * thread.
  */
 public final class ByteBudget {
-    private record Waiter(long bytes, Runnable granted) {}
 
     private final long limit;
     private final long lowWaterMark;
     private final @Nullable ByteBudget parent;
     private final boolean isConfined;
-    private final AtomicLong inFlight = new AtomicLong();
-    private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+    private final AtomicLong inFlight;
+    private final OwnerShares shares;
+
+    /** Set if this is a share, whose other fields are those of the whole budget. */
+    private final @Nullable BudgetOwner owner;
 
     /** Ensures that only one thread grants requests at a time. */
-    private final AtomicBoolean isGranting = new AtomicBoolean();
+    private final AtomicBoolean isGranting;
 
     /** Creates a budget whose low-water mark equals the limit, so waiting requests are granted as soon as they fit. */
     public ByteBudget(long limit) {
@@ -70,6 +77,42 @@ public final class ByteBudget {
         this.lowWaterMark = lowWaterMark;
         this.parent = parent;
         this.isConfined = isConfined;
+        this.inFlight = new AtomicLong();
+        this.shares = new OwnerShares(limit, lowWaterMark, inFlight);
+        this.owner = null;
+        this.isGranting = new AtomicBoolean();
+    }
+
+    private ByteBudget(ByteBudget whole, BudgetOwner owner) {
+        this.limit = whole.limit;
+        this.lowWaterMark = whole.lowWaterMark;
+        this.parent = whole.parent;
+        this.isConfined = whole.isConfined;
+        this.inFlight = whole.inFlight;
+        this.shares = whole.shares;
+        this.owner = owner;
+        this.isGranting = whole.isGranting;
+    }
+
+    /**
+     * Returns an owner's share of this budget. Shares of equal owners are interchangeable, cheap to create and need not be
+     * closed. Bytes must be released to the owner that has reserved them.
+     */
+    public ByteBudget shareOf(BudgetOwner shareOwner) {
+        return new ByteBudget(this, shareOwner);
+    }
+
+    /** Returns a snapshot of the bytes that each owner holds in the whole budget. */
+    public Map<BudgetOwner, Long> usageByOwner() {
+        return shares.usage();
+    }
+
+    /**
+     * Returns whether requests are waiting for the bytes in flight. For a share, these are the requests of its owner and
+     * of owners that hold less, so that a large owner cannot make a small one yield.
+     */
+    public boolean isContended() {
+        return shares.hasWaiters() && (owner == null || shares.isWanted(owner));
     }
 
     /** Creates a child budget whose low-water mark is half of its limit. */
@@ -85,23 +128,25 @@ public final class ByteBudget {
         return new ByteBudget(childLimit, childLimit / 2, this, true);
     }
 
+    /** Returns the limit in bytes; for a share, that of the whole budget. */
     public long limit() {
         return limit;
     }
 
     /** Returns the number of bytes currently reserved. */
     public long inFlight() {
-        return inFlight.get();
+        return owner == null ? inFlight.get() : shares.held(owner);
     }
 
-    /** Returns whether this budget has reached its limit. Ancestors are not checked. */
+    /** Returns whether this budget or share has no capacity left. Ancestors are not checked. */
     public boolean isFull() {
-        return inFlight.get() >= limit;
+        // No share can be full below half of the limit, which keeps the common case free of the monitor.
+        return inFlight.get() >= limit / 2 && remaining() <= 0;
     }
 
     /** Returns whether usage is at or below the low-water mark, so that paused callers may resume. */
     public boolean isBelowLowWaterMark() {
-        return inFlight.get() <= lowWaterMark;
+        return owner == null ? inFlight.get() <= lowWaterMark : shares.isBelowLowWaterMark(owner);
     }
 
     /**
@@ -109,8 +154,11 @@ public final class ByteBudget {
      * exceeded.
      */
     public long available() {
-        long remaining = limit - inFlight.get();
-        return parent == null ? remaining : Math.min(remaining, parent.available());
+        return parent == null ? remaining() : Math.min(remaining(), parent.available());
+    }
+
+    private long remaining() {
+        return owner == null ? limit - inFlight.get() : shares.available(owner);
     }
 
     /** Reserves bytes that are already in memory, even if this exceeds the limit. */
@@ -123,7 +171,10 @@ public final class ByteBudget {
 
     /** Reserves bytes if they fit within this budget and all its ancestors. Returns true on success. */
     public boolean tryReserve(long bytes) {
-        if (add(bytes) <= limit && (parent == null || parent.tryReserve(bytes))) {
+        if (owner != null && !shares.tryAdd(owner, bytes)) {
+            return false;
+        }
+        if ((owner != null || addToTotal(bytes) <= limit) && (parent == null || parent.tryReserve(bytes))) {
             return true;
         }
         releaseLocally(bytes);
@@ -131,7 +182,7 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves bytes in FIFO order, as soon as they fit below the low-water mark. A larger request is granted when
+     * Reserves bytes in the owner's turn, as soon as they fit below the low-water mark. A larger request is granted when
      * nothing else is in flight, since it would otherwise wait indefinitely. A request granted by a child then queues
      * in the parent.
      *
@@ -140,13 +191,24 @@ public final class ByteBudget {
      *     capacity; must not throw
      */
     public void reserve(long bytes, Runnable granted) {
-        waiters.add(new Waiter(bytes, granted));
+        Request request = new Request(bytes, granted);
+        if (isGranting.compareAndSet(false, true)) {
+            try {
+                if (shares.admitOrEnqueue(owner, request)) {
+                    onAdmitted(request);
+                }
+            } finally {
+                isGranting.set(false);
+            }
+        } else {
+            shares.enqueue(owner, request);
+        }
         grant();
     }
 
     /** Cancels the waiting request with equal arguments. Returns false if there is no such request. */
     public boolean cancel(long bytes, Runnable granted) {
-        if (waiters.remove(new Waiter(bytes, granted))) {
+        if (shares.cancel(owner, new Request(bytes, granted))) {
             grant();
             return true;
         }
@@ -173,7 +235,15 @@ public final class ByteBudget {
         }
     }
 
-    private long add(long bytes) {
+    private void add(long bytes) {
+        if (owner == null) {
+            addToTotal(bytes);
+        } else {
+            shares.add(owner, bytes);
+        }
+    }
+
+    private long addToTotal(long bytes) {
         if (!isConfined) {
             return inFlight.addAndGet(bytes);
         }
@@ -183,9 +253,8 @@ public final class ByteBudget {
     }
 
     private void releaseLocally(long bytes) {
-        if (add(-bytes) <= lowWaterMark && !waiters.isEmpty()) {
-            grant();
-        }
+        add(-bytes);
+        grant();
     }
 
     /**
@@ -194,12 +263,10 @@ public final class ByteBudget {
      * capacity freed just after the inner loop exited.
      */
     private void grant() {
-        while (fits(waiters.peek()) && isGranting.compareAndSet(false, true)) {
+        while (shares.hasWaiters() && shares.canAdmit() && isGranting.compareAndSet(false, true)) {
             try {
-                for (Waiter next = waiters.peek(); next != null && fits(next); next = waiters.peek()) {
-                    if (waiters.remove(next)) {
-                        admit(next);
-                    }
+                for (Request next = shares.admitNext(); next != null; next = shares.admitNext()) {
+                    onAdmitted(next);
                 }
             } finally {
                 isGranting.set(false);
@@ -207,17 +274,11 @@ public final class ByteBudget {
         }
     }
 
-    private boolean fits(@Nullable Waiter next) {
-        long used = inFlight.get();
-        return next != null && (used == 0 || used + next.bytes <= lowWaterMark);
-    }
-
-    private void admit(Waiter next) {
-        add(next.bytes);
+    private void onAdmitted(Request request) {
         if (parent == null) {
-            next.granted.run();
+            request.granted().run();
         } else {
-            parent.reserve(next.bytes, next.granted);
+            parent.reserve(request.bytes(), request.granted());
         }
     }
 }

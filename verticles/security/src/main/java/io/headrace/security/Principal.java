@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import java.time.InstantSource;
 
 /** An authenticated identity. Permissions are looked up on every check, so changes take effect immediately. */
@@ -10,6 +11,17 @@ public interface Principal {
 
     /** Returns the ID used in logs: {@code user:NAME}, {@code token:NAME}, {@code node} or {@code anybody}. */
     String id();
+
+    /**
+     * Returns the owner of the capacity that this principal uses.
+     *
+     * @param address the client's network address, which identifies a client that has not logged in
+     */
+    default BudgetOwner owner(String address) {
+        return this == AccessService.ANONYMOUS || this == AccessService.UNRESTRICTED
+                ? BudgetOwner.ofAddress(address)
+                : BudgetOwner.ofAccount(id());
+    }
 
     /** Returns this principal's current access level on a resource. */
     Level levelOf(Resource resource);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -42,6 +43,12 @@ public final class TicketHolder implements Principal {
     @Override
     public String id() {
         return issuer.id();
+    }
+
+    /** The holder of a ticket without a subject is identified by its address, so that it cannot use the issuer's own share. */
+    @Override
+    public BudgetOwner owner(String address) {
+        return new BudgetOwner(id(), subject.isEmpty() ? address : subject);
     }
 
     @Override

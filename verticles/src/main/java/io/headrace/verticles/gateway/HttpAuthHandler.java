@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway;
 import io.headrace.client.ClosedException;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.UnavailableException;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.formats.ProblemException;
@@ -128,6 +129,11 @@ public final class HttpAuthHandler {
     public static Principal principalOf(RoutingContext context) {
         Principal principal = context.get(PRINCIPAL);
         return principal == null ? AccessService.UNRESTRICTED : principal;
+    }
+
+    /** Returns the owner of the capacity that a request uses. */
+    public static BudgetOwner ownerOf(RoutingContext context) {
+        return principalOf(context).owner(originOf(context).address());
     }
 
     /** Returns the access service that authorizes a request. */

@@ -1,0 +1,31 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.codecs.flow;
+
+/**
+ * The client to which a reservation in a {@link ByteBudget} is charged. Accounts share a budget, and the subjects of an
+ * account share its part.
+ *
+ * @param account the ID of a principal, or {@link #ANONYMOUS} for all clients that have not logged in
+ * @param subject the subject of a ticket, the address of an anonymous client, or an empty string for the account itself
+ */
+public record BudgetOwner(String account, String subject) {
+
+    /** The account of clients that are known only by their address. */
+    public static final String ANONYMOUS = "anonymous";
+
+    /** Returns the owner of the requests that an account makes with its own credentials. */
+    public static BudgetOwner ofAccount(String account) {
+        return new BudgetOwner(account, "");
+    }
+
+    /** Returns the owner of requests without credentials from a network address, which excludes the port. */
+    public static BudgetOwner ofAddress(String address) {
+        return new BudgetOwner(ANONYMOUS, address);
+    }
+
+    /** Returns the name for messages, such as {@code user:site/ann} or {@code anonymous/192.0.2.1}. */
+    @Override
+    public String toString() {
+        return subject.isEmpty() ? account : account + "/" + subject;
+    }
+}
