@@ -123,6 +123,17 @@ public final class QuotaManager {
         return permit.future();
     }
 
+    /**
+     * Charges bytes that the server read for an {@linkplain #admit admitted} connection but did not send, such as the
+     * events that a filter skipped, to the outbound quota.
+     */
+    public static void recordScanned(Channel connection, long bytes) {
+        PrincipalUsage usage = connection.attr(USAGE).get();
+        if (usage != null) {
+            usage.recordOutbound(bytes);
+        }
+    }
+
     /** Any event loop may grant a permit, but the caller must continue on its own. */
     private static Runnable completer(Channel connection, Promise<Void> permit) {
         Context caller = Vertx.currentContext();
