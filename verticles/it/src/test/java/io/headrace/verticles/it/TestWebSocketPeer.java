@@ -19,16 +19,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A JDK WebSocket client that queues received messages. */
-final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
-    static final String JSON = "headrace.json.v2";
-    static final String BINARY = "headrace.binary.v2";
+public final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
+    public static final String JSON = "headrace.json.v2";
+    public static final String BINARY = "headrace.binary.v2";
 
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<Buffer> receivedBytes = new LinkedBlockingQueue<>();
     private final StringBuilder part = new StringBuilder();
     private Buffer bytes = Buffer.buffer();
     private final boolean isReading;
-    final WebSocket socket;
+    public final WebSocket socket;
 
     TestWebSocketPeer() {
         this(true, JSON);
@@ -38,7 +38,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
         this(isReading, protocol, uri());
     }
 
-    TestWebSocketPeer(boolean isReading, String protocol, URI uri) {
+    public TestWebSocketPeer(boolean isReading, String protocol, URI uri) {
         this.isReading = isReading;
         socket = GatewayTest.HTTP
                 .newWebSocketBuilder()
@@ -52,7 +52,7 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
         return URI.create("ws://" + GatewayTest.server.http().getAuthority() + "/v1/socket");
     }
 
-    static JsonObject message(String op, String id) {
+    public static JsonObject message(String op, String id) {
         return new JsonObject().put("op", op).put("id", id);
     }
 
@@ -99,16 +99,16 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
         received.add("error: " + cause);
     }
 
-    TestWebSocketPeer send(JsonObject message) {
+    public TestWebSocketPeer send(JsonObject message) {
         return send(message.encode());
     }
 
-    TestWebSocketPeer send(String text) {
+    public TestWebSocketPeer send(String text) {
         socket.sendText(text, true).join();
         return this;
     }
 
-    String next() throws InterruptedException {
+    public String next() throws InterruptedException {
         String next = received.poll(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(next).as("the next message").isNotNull();
         return next;
@@ -127,12 +127,12 @@ final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseable {
         assertThat(EventPointer.parse(response.getString("pointer")).offset()).isNotNegative();
     }
 
-    JsonObject nextJson() throws InterruptedException {
+    public JsonObject nextJson() throws InterruptedException {
         return new JsonObject(next());
     }
 
     /** Sends a message of the binary protocol. */
-    TestWebSocketPeer send(int op, JsonObject fields, byte[] event) {
+    public TestWebSocketPeer send(int op, JsonObject fields, byte[] event) {
         socket.sendBinary(ByteBuffer.wrap(encodeBinary(op, fields, event).getBytes()), true)
                 .join();
         return this;
