@@ -102,6 +102,11 @@ public final class ByteBudget {
         return new ByteBudget(this, shareOwner);
     }
 
+    /** Returns the number of owners that hold or await bytes. */
+    public int owners() {
+        return shares.count();
+    }
+
     /** Returns a snapshot of the bytes that each owner holds in the whole budget. */
     public Map<BudgetOwner, Long> usageByOwner() {
         return shares.usage();
@@ -131,6 +136,14 @@ public final class ByteBudget {
     /** Returns the limit in bytes; for a share, that of the whole budget. */
     public long limit() {
         return limit;
+    }
+
+    /**
+     * Returns the largest request that fits beside any one other subject: three eighths of the limit. A caller that counts
+     * larger work as this size runs one such task per owner, and at most two in total.
+     */
+    public long maxRequest() {
+        return Math.max(1, limit / 8 * 3);
     }
 
     /** Returns the number of bytes currently reserved. */

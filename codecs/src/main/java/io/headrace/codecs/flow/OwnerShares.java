@@ -88,6 +88,10 @@ final class OwnerShares {
         return false;
     }
 
+    synchronized int count() {
+        return subjects.size();
+    }
+
     synchronized long held(BudgetOwner owner) {
         Subject subject = subjects.get(owner);
         return subject == null ? 0 : subject.held;

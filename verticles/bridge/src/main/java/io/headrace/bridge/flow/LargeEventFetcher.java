@@ -6,6 +6,7 @@ import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.name.SegmentName;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
@@ -62,9 +63,10 @@ public final class LargeEventFetcher {
     }
 
     /** Fetches an event for its key and headers once capacity is reserved, and returns it with an empty value. */
-    public Future<Event<byte[]>> fetchMetadata(Event<byte[]> event) {
+    public Future<Event<byte[]>> fetchMetadata(BudgetOwner owner, Event<byte[]> event) {
         Promise<Event<byte[]>> result = Promise.promise();
-        return withReservation(null, event, reservation -> fetch(event, fetched -> fetched.map(value -> new byte[0]))
+        return unsent.send(null, owner, event.pointer().length(), reservation -> fetch(
+                                event, fetched -> fetched.map(value -> new byte[0]))
                         .onComplete(result)
                         .mapEmpty())
                 .compose(released -> result.future());

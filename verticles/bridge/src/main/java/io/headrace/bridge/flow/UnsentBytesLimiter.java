@@ -1,14 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.flow;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.platform.LogLimiter;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -21,9 +20,10 @@ import org.slf4j.LoggerFactory;
  * Limits the outbound data that peers have not yet read. Large messages are built only when the budget has capacity
  * ({@link #send}); all other data is counted after it is written ({@link #trackWrite}).
  *
- * <p>Under memory pressure, the peer that has been stalled the longest is disconnected after a few seconds. There is
- * memory pressure while other peers are waiting for capacity, or while usage exceeds the limit. The further usage
- * exceeds the limit, the shorter the timeout.
+ * <p>Bytes are charged to the {@linkplain ConnectionOwner#set owner of the connection}. Under memory pressure, the peer
+ * that has been stalled the longest is disconnected after a few seconds. An owner is under pressure while its share is
+ * {@linkplain ByteBudget#isContended contended}, or while usage exceeds the limit and it holds at least the average. The
+ * further usage exceeds the limit, the shorter the timeout.
  *
  * <p>Confined to the event loop of the connections.
  */
@@ -31,7 +31,7 @@ public final class UnsentBytesLimiter {
     private static final AttributeKey<UnsentBytesLimiter> LIMITER =
             AttributeKey.valueOf(UnsentBytesLimiter.class, "port");
 
-    /** Maximum time that a peer may stall under memory pressure. Halved when usage is twice the limit. */
+    /** Maximum time that a peer may stall under memory pressure. A quarter of it at twice the limit. */
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** Extra time per unsent byte while usage is within the limit, because partial write progress is not observable. */
@@ -40,14 +40,27 @@ public final class UnsentBytesLimiter {
     /** Interval between stall checks while a reservation is pending. */
     private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
+    /** Limits the rate of searches that visit every stalled peer without finding one to disconnect. */
+    private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private static final int LOG_LINES_PER_INTERVAL = 5;
 
-    /**
-     * The unsent data of one peer.
-     *
-     * @param sinceNanos the time of the last completed write, or of the first write if none has completed
-     */
-    private record Backlog(long bytes, long sinceNanos) {}
+    /** The unsent data of one peer. */
+    private static final class Backlog {
+        final ByteBudget share;
+        long unsentBytes;
+
+        /** Less than {@link #unsentBytes} if a message exceeds {@link ByteBudget#maxRequest}. */
+        long chargedBytes;
+
+        /** The time of the last completed write, or of the first write if none has completed. */
+        long sinceNanos;
+
+        Backlog(ByteBudget share, long sinceNanos) {
+            this.share = share;
+            this.sinceNanos = sinceNanos;
+        }
+    }
 
     private final ByteBudget budget;
     private final LongSupplier nanoClock;
@@ -55,11 +68,11 @@ public final class UnsentBytesLimiter {
     /** Ordered by stall duration, longest first. */
     private final Map<Channel, Backlog> peers = new LinkedHashMap<>();
 
-    /** Peers with a pending reservation. */
-    private final Deque<Channel> waiting = new ArrayDeque<>();
+    /** The number of pending reservations of each peer that has any. */
+    private final Map<Channel, Integer> waiting = new HashMap<>();
 
     private boolean checkScheduled;
-
+    private long nextSearchNanos;
     private final LogLimiter log =
             new LogLimiter(LoggerFactory.getLogger(UnsentBytesLimiter.class), LOG_LINES_PER_INTERVAL);
 
@@ -70,6 +83,7 @@ public final class UnsentBytesLimiter {
     UnsentBytesLimiter(ByteBudget budget, LongSupplier nanoClock) {
         this.budget = budget;
         this.nanoClock = nanoClock;
+        this.nextSearchNanos = nanoClock.getAsLong();
     }
 
     /** Registers a connection, so that {@link #trackWrite} charges its writes to this limiter. */
@@ -88,8 +102,8 @@ public final class UnsentBytesLimiter {
         UnsentBytesLimiter limiter = peer.attr(LIMITER).get();
         if (limiter != null) {
             if (peer.isOpen() && !writeFuture.isComplete()) {
-                limiter.budget.reserve(bytes);
-                limiter.hold(peer, bytes, writeFuture);
+
+                limiter.hold(peer, bytes, bytes, writeFuture);
             }
             limiter.evictStalledPeers();
         }
@@ -97,39 +111,44 @@ public final class UnsentBytesLimiter {
     }
 
     /**
-     * Runs a task that builds and sends a message once capacity is available. Tasks start in submission order.
+     * Runs a task that builds and sends a message once capacity is available. Each owner's tasks start in submission order.
      *
      * @param peer null if the peer has no connection that could be closed; the task must then time out by itself
      * @param bytes the maximum message size
      * @param task called once the bytes are reserved; returns a future for its completion
-     * @return the result of {@code task}
+     * @return the result of {@code task}, or success without running it if the connection closes first
      */
     public Future<Void> send(@Nullable Channel peer, long bytes, Function<Reservation, Future<Void>> task) {
-        long reserved = Math.min(bytes, budget.limit());
-        Promise<Void> done = Promise.promise();
-        if (peer != null) {
-            waiting.add(peer);
-        }
-        budget.reserve(reserved, () -> {
-            waiting.remove(peer);
-            Reservation reservation = new Reservation(peer, reserved);
-            task.apply(reservation).onComplete(result -> {
-                reservation.shrinkTo(0);
-                done.handle(result);
-            });
-        });
-        if (peer != null) {
+        return send(peer, ConnectionOwner.of(peer), bytes, task);
+    }
+
+    /** Like {@link #send(Channel, long, Function)}, for a given owner. */
+    Future<Void> send(@Nullable Channel peer, BudgetOwner owner, long bytes, Function<Reservation, Future<Void>> task) {
+        ByteBudget share = budget.shareOf(owner);
+        long size = Math.min(bytes, budget.maxRequest());
+        Future<Boolean> reserved = ConnectionOwner.reserve(peer, share, size);
+        if (peer != null && !reserved.isComplete()) {
+            waiting.merge(peer, 1, Integer::sum);
+            reserved.onComplete(done -> waiting.computeIfPresent(peer, (key, count) -> count == 1 ? null : count - 1));
             scheduleCheck(peer);
         }
-        return done.future();
+        return reserved.compose(isReserved -> {
+            if (!isReserved) {
+                return Future.succeededFuture();
+            }
+            Reservation reservation = new Reservation(peer, share, size);
+            return Future.succeededFuture(reservation).compose(task).andThen(done -> reservation.release());
+        });
     }
 
     /** Capacity reserved for one outbound message. */
     public final class Reservation {
         private final @Nullable Channel peer;
+        private final ByteBudget share;
         private long bytes;
 
-        private Reservation(@Nullable Channel peer, long bytes) {
+        private Reservation(@Nullable Channel peer, ByteBudget share, long bytes) {
+            this.share = share;
             this.peer = peer;
             this.bytes = bytes;
         }
@@ -142,43 +161,45 @@ public final class UnsentBytesLimiter {
          * @return {@code writeFuture}
          */
         public Future<Void> trackWrite(long length, Future<Void> writeFuture) {
-            shrinkTo(length);
             if (peer != null && peer.isOpen() && !writeFuture.isComplete()) {
-                hold(peer, bytes, writeFuture);
-                bytes = 0;
+                hold(peer, Math.min(length, budget.maxRequest()), length, writeFuture);
+                release();
+            } else {
+                shrinkTo(length);
             }
             return writeFuture;
+        }
+
+        private void release() {
+            shrinkTo(0);
         }
 
         private void shrinkTo(long length) {
             long before = bytes;
             bytes = Math.min(before, length);
-            budget.release(before - bytes);
+            share.resize(before, bytes);
         }
     }
 
-    /** Holds reserved bytes until the write completes or the peer is evicted. */
-    private void hold(Channel peer, long bytes, Future<Void> writeFuture) {
-        Backlog before = peers.get(peer);
-        // Updating an existing entry preserves its position in the map.
-        peers.put(
-                peer,
-                before == null
-                        ? new Backlog(bytes, nanoClock.getAsLong())
-                        : new Backlog(before.bytes + bytes, before.sinceNanos));
-        writeFuture.onComplete(done -> onWriteCompleted(peer, bytes));
-    }
-
-    private void onWriteCompleted(Channel peer, long bytes) {
-        Backlog before = peers.remove(peer);
-        if (before == null) {
-            // The peer was evicted, and its bytes were already released.
-            return;
-        }
-        if (before.bytes > bytes) {
-            peers.put(peer, new Backlog(before.bytes - bytes, nanoClock.getAsLong()));
-        }
-        budget.release(bytes);
+    /** Reserves bytes until the write completes or the peer is evicted. */
+    private void hold(Channel peer, long charged, long length, Future<Void> writeFuture) {
+        Backlog backlog = peers.computeIfAbsent(
+                peer, key -> new Backlog(budget.shareOf(ConnectionOwner.of(peer)), nanoClock.getAsLong()));
+        backlog.chargedBytes += charged;
+        backlog.unsentBytes += length;
+        backlog.share.reserve(charged);
+        writeFuture.onComplete(done -> {
+            // The bytes of an evicted peer were already released.
+            if (peers.remove(peer, backlog)) {
+                backlog.chargedBytes -= charged;
+                backlog.unsentBytes -= length;
+                backlog.sinceNanos = nanoClock.getAsLong();
+                if (backlog.unsentBytes > 0) {
+                    peers.put(peer, backlog);
+                }
+                backlog.share.release(charged);
+            }
+        });
     }
 
     private void scheduleCheck(Channel peer) {
@@ -201,15 +222,15 @@ public final class UnsentBytesLimiter {
                 slowest != null;
                 slowest = findEvictionCandidate()) {
             Channel peer = slowest.getKey();
-            long bytes = slowest.getValue().bytes;
+            Backlog backlog = slowest.getValue();
             peers.remove(peer);
             log.warn(
-                    "Closed connection from {} to free memory: the peer is not reading and has {}" + " unsent bytes",
+                    "Closed connection from {} to free memory: the peer is not reading and has {} unsent bytes",
                     peer.remoteAddress(),
-                    bytes);
+                    backlog.unsentBytes);
             // Vert.x would delay peer.close() until the pending writes complete.
             peer.unsafe().close(peer.voidPromise());
-            budget.release(bytes);
+            backlog.share.release(backlog.chargedBytes);
         }
     }
 
@@ -219,24 +240,33 @@ public final class UnsentBytesLimiter {
         if (used <= 1 && waiting.isEmpty()) {
             return null;
         }
-        double timeoutNanos = STALL_TIMEOUT_NANOS / Math.max(1, used);
         long now = nanoClock.getAsLong();
+        if (now - nextSearchNanos < 0) {
+            return null;
+        }
+        double timeoutNanos = STALL_TIMEOUT_NANOS / Math.max(1, used * used);
+        long average = budget.inFlight() / Math.max(1, budget.owners());
+        boolean hasSkipped = false;
         for (Map.Entry<Channel, Backlog> entry : peers.entrySet()) {
-            Backlog unsent = entry.getValue();
-            long idle = now - unsent.sinceNanos;
+            Backlog backlog = entry.getValue();
+            long idle = now - backlog.sinceNanos;
             if (idle < timeoutNanos) {
                 // All later entries have been stalled for less time.
-                return null;
+                break;
             }
-            if (used > 1 || (idle >= timeoutNanos + unsent.bytes * NANOS_PER_BYTE && hasOtherWaiters(entry.getKey()))) {
+            if (used > 1
+                    ? backlog.share.inFlight() >= average
+                    : idle >= timeoutNanos + backlog.unsentBytes * NANOS_PER_BYTE
+                            && blocksOthers(entry.getKey(), backlog)) {
                 return entry;
             }
+            hasSkipped = true;
         }
+        nextSearchNanos = hasSkipped ? now + SEARCH_INTERVAL_NANOS : now;
         return null;
     }
 
-    /** Returns whether any other peer has a pending reservation. */
-    private boolean hasOtherWaiters(Channel peer) {
-        return waiting.stream().anyMatch(other -> !other.equals(peer));
+    private boolean blocksOthers(Channel peer, Backlog backlog) {
+        return waiting.size() > (waiting.containsKey(peer) ? 1 : 0) && backlog.share.isContended();
     }
 }

@@ -3,6 +3,7 @@ package io.headrace.bridge.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.testkit.leak.LeavesBudgetsInUse;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -92,7 +93,7 @@ final class UnsentBytesLimiterTest {
         UnsentBytesLimiter limiter = newLimiter(length);
         EmbeddedChannel peer = peer();
         var unused = send(limiter, peer, length, length);
-        unused = send(limiter, peer(), 1, 1);
+        unused = send(limiter, peer(), length, 1);
         advanceSeconds(30);
         assertThat(peer.isOpen()).isTrue();
         advanceSeconds(10);
@@ -105,7 +106,7 @@ final class UnsentBytesLimiterTest {
         var unused = send(limiter, peer(), 100, 10);
         List<String> granted = new ArrayList<>();
         for (String name : List.of("a", "b")) {
-            unused = limiter.send(peer(), 90, reservation -> {
+            unused = limiter.send(peer(), 30, reservation -> {
                 granted.add(name);
                 return Promise.<Void>promise().future();
             });
@@ -146,5 +147,53 @@ final class UnsentBytesLimiterTest {
         unused = UnsentBytesLimiter.trackWrite(other, 150, write(other).future());
         assertThat(slow.isOpen()).isFalse();
         assertThat(other.isOpen()).isTrue();
+    }
+
+    private EmbeddedChannel peerOf(String subject) {
+        EmbeddedChannel peer = peer();
+        ConnectionOwner.set(peer, new BudgetOwner("site", subject));
+        return peer;
+    }
+
+    @Test
+    void servesAndKeepsSmallOwnerBesideStalledOne() {
+        UnsentBytesLimiter limiter = newLimiter(100);
+        EmbeddedChannel slow = peerOf("bob");
+        var unused = send(limiter, slow, 5, 5);
+        for (int i = 0; i < 100; i++) {
+            unused = send(limiter, peerOf("ann"), 10, 10);
+        }
+
+        assertThat(limiter.send(peerOf("eve"), 1_000, reservation -> Future.succeededFuture())
+                        .isComplete())
+                .isTrue();
+        advanceSeconds(10);
+        assertThat(peers.get(1).isOpen()).isFalse();
+        assertThat(slow.isOpen()).isTrue();
+    }
+
+    @Test
+    void evictsOnlyLargeOwnersAboveLimit() {
+        UnsentBytesLimiter limiter = newLimiter(100);
+        EmbeddedChannel small = peerOf("bob");
+        EmbeddedChannel large = peerOf("ann");
+        peers.forEach(limiter::register);
+        var unused = UnsentBytesLimiter.trackWrite(small, 10, write(small).future());
+        unused = UnsentBytesLimiter.trackWrite(large, 90, write(large).future());
+        advanceSeconds(10);
+        unused = UnsentBytesLimiter.trackWrite(large, 20, write(large).future());
+
+        assertThat(List.of(small.isOpen(), large.isOpen())).containsExactly(true, false);
+    }
+
+    @Test
+    void withdrawsRequestOfClosedConnection() {
+        UnsentBytesLimiter limiter = newLimiter(100);
+        var unused = send(limiter, peer(), 100, 100);
+        EmbeddedChannel gone = peer();
+        Future<Void> queued = limiter.send(gone, 100, reservation -> Future.failedFuture("must not run"));
+        gone.close();
+
+        assertThat(queued.succeeded()).isTrue();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.read;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.RxFutureAdapter;
@@ -199,7 +200,7 @@ public final class GatewayReader implements FeedEnvironment {
 
     @Override
     public Future<Event<byte[]>> fetchMetadata(Event<byte[]> event) {
-        return largeEvents.fetchMetadata(event);
+        return largeEvents.fetchMetadata(ConnectionOwner.of(null), event);
     }
 
     @Override
