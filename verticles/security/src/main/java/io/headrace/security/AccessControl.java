@@ -346,9 +346,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
     }
 
     @Override
-    public Ticket issueTicket(Principal issuer, String subject, List<TicketGrant> grants, long expiresMillis) {
+    public Ticket issueTicket(
+            Principal issuer, String subject, Quota quota, List<TicketGrant> grants, long expiresMillis) {
         Authorizer authorizer = new Authorizer(this, denial -> {});
-        return tickets.issue(issuer, subject, grants, expiresMillis, action -> authorizer.isAllowed(issuer, action));
+        return tickets.issue(
+                issuer, subject, quota, grants, expiresMillis, action -> authorizer.isAllowed(issuer, action));
     }
 
     @Override

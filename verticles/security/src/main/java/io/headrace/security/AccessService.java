@@ -101,10 +101,12 @@ public interface AccessService {
      * Issues a ticket whose grants apply only while the issuer has those permissions. Without security, it is a placeholder.
      *
      * @param subject identifies the holder among those of this issuer; see {@link TicketHolder#producerName}
+     * @param quota the limits of the subject, each at least 1; the stream limit is ignored
      * @param grants at least one
      * @param expiresMillis the expiry time in epoch milliseconds; capped at that of the issuer's credentials
      */
-    default Ticket issueTicket(Principal issuer, String subject, List<TicketGrant> grants, long expiresMillis) {
+    default Ticket issueTicket(
+            Principal issuer, String subject, Quota quota, List<TicketGrant> grants, long expiresMillis) {
         return new Ticket(Ticket.PREFIX + "unsecured", expiresMillis);
     }
 

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import java.util.regex.Pattern;
+
 /**
  * An audit trail entry. Contains no secrets. Fields that do not apply are empty.
  *
@@ -39,10 +41,17 @@ public record AuditEvent(
     /** Limits client-controlled fields so that clients cannot flood the audit trail. */
     private static final int MAX_FIELD_LENGTH = 600;
 
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
+
     public AuditEvent {
         principal = truncate(principal);
         operation = truncate(operation);
         resource = truncate(resource);
+    }
+
+    /** Shortens a name that a client has chosen, and replaces the characters that could forge or hide text in a log. */
+    public static String sanitize(String name) {
+        return name.isEmpty() ? name : UNPRINTABLE.matcher(truncate(name)).replaceAll("?");
     }
 
     private static String truncate(String text) {

@@ -23,6 +23,11 @@ public interface Principal {
                 : BudgetOwner.ofAccount(id());
     }
 
+    /** Returns the limits that a ticket sets for its subject, in addition to the quota of the account. */
+    default Quota subjectQuota() {
+        return Quota.UNLIMITED;
+    }
+
     /** Returns this principal's current access level on a resource. */
     Level levelOf(Resource resource);
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class TicketHolder implements Principal {
     private final Principal issuer;
     private final String subject;
+    private final Quota quota;
     private final List<TicketGrant> grants;
     private final long expiresMillis;
     private final BooleanSupplier isKeyCurrent;
@@ -28,12 +29,14 @@ public final class TicketHolder implements Principal {
     TicketHolder(
             Principal issuer,
             String subject,
+            Quota quota,
             List<TicketGrant> grants,
             long expiresMillis,
             BooleanSupplier isKeyCurrent,
             InstantSource clock) {
         this.issuer = issuer;
         this.subject = subject;
+        this.quota = quota;
         this.grants = grants;
         this.expiresMillis = expiresMillis;
         this.isKeyCurrent = isKeyCurrent;
@@ -49,6 +52,11 @@ public final class TicketHolder implements Principal {
     @Override
     public BudgetOwner owner(String address) {
         return new BudgetOwner(id(), subject.isEmpty() ? address : subject);
+    }
+
+    @Override
+    public Quota subjectQuota() {
+        return quota;
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Issues and verifies {@link Ticket}s: HS512 JWTs with the grants, the issuer and its login version. Thread-safe. */
 final class TicketManager {
@@ -25,6 +26,9 @@ final class TicketManager {
 
     /** An array of {@code [kind, scope, name, ID, keys, access]}. */
     private static final String GRANTS_CLAIM = "grants";
+
+    /** An optional array of {@code [in, out, connections]}, where 0 is unlimited. Version 0.4.0 ignores it. */
+    private static final String QUOTA_CLAIM = "quota";
 
     private static final String SUBJECT_CLAIM = "for";
 
@@ -48,6 +52,7 @@ final class TicketManager {
     Ticket issue(
             Principal issuer,
             String subject,
+            Quota quota,
             List<TicketGrant> grants,
             long expiresMillis,
             Predicate<Action> isAllowed) {
@@ -61,6 +66,7 @@ final class TicketManager {
                 .audience(AUDIENCE)
                 .claim(LOGIN_VERSION_CLAIM, loginVersion.isEmpty() ? null : loginVersion)
                 .claim(SUBJECT_CLAIM, subject)
+                .claim(QUOTA_CLAIM, quota.equals(Quota.UNLIMITED) ? null : encode(quota))
                 .claim(GRANTS_CLAIM, grants.stream().map(TicketManager::encode).toList())
                 .claim(END_CLAIM, end);
         TicketTarget first = grants.get(0).target();
@@ -84,6 +90,23 @@ final class TicketManager {
                 target.id(),
                 grant.keys().encode(),
                 (grant.mayRead() ? "r" : "") + (grant.mayWrite() ? "w" : ""));
+    }
+
+    private static List<Long> encode(Quota quota) {
+        return Stream.of(quota.in(), quota.out(), quota.connections())
+                .map(limit -> limit == Long.MAX_VALUE ? 0L : limit)
+                .toList();
+    }
+
+    private static Quota quotaOf(JWTClaimsSet claims) {
+        if (!(claims.getClaim(QUOTA_CLAIM) instanceof List<?> encoded)) {
+            return Quota.UNLIMITED;
+        }
+        long[] limits = encoded.stream()
+                .mapToLong(limit -> ((Number) limit).longValue())
+                .map(limit -> limit == 0 ? Long.MAX_VALUE : limit)
+                .toArray();
+        return new Quota(limits[0], limits[1], limits[2], Long.MAX_VALUE);
     }
 
     private static TicketGrant decode(List<?> encoded) {
@@ -124,6 +147,7 @@ final class TicketManager {
         Principal holder = new TicketHolder(
                 issuers.find(claims.getSubject(), claims.getStringClaim(LOGIN_VERSION_CLAIM)),
                 Objects.requireNonNullElse(claims.getStringClaim(SUBJECT_CLAIM), ""),
+                quotaOf(claims),
                 grantsOf(claims),
                 claims.getLongClaim(END_CLAIM),
                 () -> keys.get().keys().stream().anyMatch(current -> Arrays.equals(current, key)),

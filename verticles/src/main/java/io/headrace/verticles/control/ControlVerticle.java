@@ -331,7 +331,7 @@ public final class ControlVerticle extends VerticleBase {
             return;
         }
         access.audit().add(AuditEvent.login(responder.origin, caller));
-        String quotaError = quotas.admit(responder.connection, caller.id());
+        String quotaError = quotas.admitCall(responder.connection, caller.id(), request.getSerializedSize());
 
         if (!quotaError.isEmpty()) {
             log.warn("Rejected call from {}: {}", responder.origin.address(), quotaError);

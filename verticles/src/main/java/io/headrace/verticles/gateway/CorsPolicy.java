@@ -38,7 +38,7 @@ public final class CorsPolicy {
         if (isAllowed(request)) {
             request.response()
                     .putHeader("Access-Control-Allow-Origin", request.getHeader("Origin"))
-                    .putHeader("Access-Control-Expose-Headers", "ETag, Allow, WWW-Authenticate");
+                    .putHeader("Access-Control-Expose-Headers", "ETag, Allow, WWW-Authenticate, Retry-After");
         }
     }
 

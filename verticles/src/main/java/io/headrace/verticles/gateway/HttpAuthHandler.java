@@ -282,11 +282,11 @@ public final class HttpAuthHandler {
     }
 
     /**
-     * Authenticates a WebSocket by access token or ticket, and charges the connection to the principal's quota.
+     * Authenticates a WebSocket by access token or ticket.
      *
      * @return the principal, or a failure with {@link ProblemException}; completes on {@code loop}
      */
-    public Future<Principal> authenticateSocket(Context loop, Channel connection, Origin origin, String token) {
+    public Future<Principal> authenticateSocket(Context loop, Origin origin, String token) {
         if (!isEnabled()) {
             return Future.succeededFuture(AccessService.UNRESTRICTED);
         }
@@ -295,12 +295,22 @@ public final class HttpAuthHandler {
                         origin, "a WebSocket", failure instanceof CompletionException ? failure.getCause() : failure)))
                 .map(principal -> {
                     access.audit().add(AuditEvent.login(origin, principal));
-                    String quotaError = quotas.admit(connection, principal.id());
-                    if (!quotaError.isEmpty()) {
-                        throw new ProblemException(429, quotaError);
-                    }
                     return principal;
                 });
+    }
+
+    /**
+     * Charges a WebSocket to the principal whose credentials it has accepted.
+     *
+     * @throws ProblemException if a connection quota is exhausted
+     */
+    public void admitSocket(Channel connection, Origin origin, Principal principal) {
+        String quotaError = isEnabled()
+                ? quotas.admitSocket(connection, principal.owner(origin.address()), principal.subjectQuota())
+                : "";
+        if (!quotaError.isEmpty()) {
+            throw new ProblemException(429, quotaError);
+        }
     }
 
     private void authenticateAndAuthorize(RoutingContext context, boolean isOptional) {
@@ -373,7 +383,9 @@ public final class HttpAuthHandler {
 
     /** Returns whether the request has timed out or the client has disconnected. */
     private static boolean isResponseEnded(RoutingContext context) {
-        return context.response().ended() || context.response().closed();
+        return context.response().ended()
+                || context.response().closed()
+                || !Channels.of(context.request().connection()).isOpen();
     }
 
     /** Authenticates by ticket parameter, Authorization header, session cookie or client certificate, in that order. */
@@ -433,7 +445,8 @@ public final class HttpAuthHandler {
         }
         access.audit().add(AuditEvent.login(originOf(context), principal));
         Channel connection = Channels.of(context.request().connection());
-        String quotaError = quotas.admit(connection, principal.id());
+        String quotaError =
+                quotas.admitRequest(context, principal.owner(originOf(context).address()), principal.subjectQuota());
         if (!quotaError.isEmpty()) {
             HttpResponses.problem(context.request(), 429, quotaError);
             return;

@@ -47,6 +47,9 @@ public final class HttpResponses {
             // A timeout response has already been sent.
             return Future.succeededFuture();
         }
+        if ((status == 429 || status == 503) && !request.response().headers().contains("Retry-After")) {
+            request.response().putHeader("Retry-After", "1");
+        }
         String text = json + "\n";
         request.response().setStatusCode(status).putHeader("Content-Type", type).putHeader("Cache-Control", "no-store");
         if (request.method().equals(HttpMethod.HEAD)) {

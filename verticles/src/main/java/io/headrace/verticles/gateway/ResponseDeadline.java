@@ -2,6 +2,8 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.formats.ProblemException;
+import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -59,7 +61,8 @@ public final class ResponseDeadline {
     }
 
     private void appendCause(RoutingContext context) {
-        String reason = problem.get();
+        String quota = QuotaManager.describeDelay(Channels.of(context.request().connection()));
+        String reason = quota.isEmpty() ? problem.get() : quota;
         if (context.failure() instanceof ProblemException failure
                 && failure.status() == UNAVAILABLE
                 && !reason.isEmpty()

@@ -8,6 +8,7 @@ import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
+import io.headrace.security.Quota;
 import io.headrace.security.Ticket;
 import io.headrace.security.TicketGrant;
 import io.headrace.security.TicketTarget;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 final class TicketRoutes {
     private static final String LIFETIME = "lifetime";
     private static final String SUBJECT = "subject";
+    private static final String QUOTA = "quota";
     private static final String GRANTS = "grants";
     private static final String STREAM = "stream";
     private static final String TABLE = "table";
@@ -54,9 +56,10 @@ final class TicketRoutes {
     }
 
     private Future<ApiResponse> issue(RoutingContext context) {
-        JsonBody body = AdminApi.body(context).allowOnly(Set.of(LIFETIME, SUBJECT, GRANTS));
+        JsonBody body = AdminApi.body(context).allowOnly(Set.of(LIFETIME, SUBJECT, QUOTA, GRANTS));
         long seconds = lifetime(body);
         String subject = body.textOr(SUBJECT, "");
+        Quota quota = parseQuota(body, subject);
         List<TicketGrant> grants =
                 body.objects(GRANTS).stream().map(TicketRoutes::parseGrant).toList();
         if (grants.isEmpty() || grants.size() > MAX_GRANTS) {
@@ -69,18 +72,34 @@ final class TicketRoutes {
         }
         grants.forEach(grant -> authorize(context, grant));
         return Future.all(grants.stream().map(this::bind).toList())
-                .map(bound -> sign(context, subject, bound.list(), seconds));
+                .map(bound -> sign(context, subject, quota, bound.list(), seconds));
     }
 
     private Future<ApiResponse> issueForStream(RoutingContext context) {
         TicketGrant grant = TicketGrant.readStream(AdminApi.scope(context), context.pathParam(STREAM));
         authorize(context, grant);
         long seconds = lifetime(AdminApi.body(context).allowOnly(Set.of(LIFETIME)));
-        return bind(grant).map(bound -> sign(context, "", List.of(bound), seconds));
+        return bind(grant).map(bound -> sign(context, "", Quota.UNLIMITED, List.of(bound), seconds));
     }
 
     private static long lifetime(JsonBody body) {
         return body.has(LIFETIME) ? body.number(LIFETIME, 1, MAX_LIFETIME_SECONDS) : DEFAULT_LIFETIME_SECONDS;
+    }
+
+    private static Quota parseQuota(JsonBody body, String subject) {
+        JsonBody quota = body.object(QUOTA);
+        if (quota == null) {
+            return Quota.UNLIMITED;
+        }
+        if (subject.isEmpty()) {
+            throw body.badField(SUBJECT, "is required for a quota; pass the ID of the ticket's user");
+        }
+        JsonBody limits = quota.allowOnly(Set.of("in", "out", "connections"));
+        return new Quota(limit(limits, "in"), limit(limits, "out"), limit(limits, "connections"), Long.MAX_VALUE);
+    }
+
+    private static long limit(JsonBody quota, String name) {
+        return quota.has(name) ? quota.number(name, 1, Long.MAX_VALUE) : Long.MAX_VALUE;
     }
 
     private static TicketGrant parseGrant(JsonBody grant) {
@@ -124,11 +143,13 @@ final class TicketRoutes {
         });
     }
 
-    private static ApiResponse sign(RoutingContext context, String subject, List<TicketGrant> grants, long seconds) {
+    private static ApiResponse sign(
+            RoutingContext context, String subject, Quota quota, List<TicketGrant> grants, long seconds) {
         AccessService access = HttpAuthHandler.access(context);
         Ticket ticket = access.issueTicket(
                 HttpAuthHandler.principalOf(context),
                 subject,
+                quota,
                 grants,
                 access.clock().millis() + TimeUnit.SECONDS.toMillis(seconds));
         if (ticket.text().length() > Ticket.MAX_LENGTH) {

@@ -2,8 +2,8 @@
 package io.headrace.verticles.wire;
 
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.verticles.quota.PrincipalUsage;
-import io.headrace.verticles.quota.PrincipalUsage.Permit;
+import io.headrace.verticles.quota.OwnerUsage;
+import io.headrace.verticles.quota.Permit;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +37,7 @@ final class FlowControl {
     private boolean isRateLimited;
 
     /** The principal's quota usage; null until the principal is identified. */
-    private @Nullable PrincipalUsage usage;
+    private @Nullable OwnerUsage usage;
 
     /** The quota permit that the next command is waiting for, if any. */
     private @Nullable Permit permit;
@@ -131,8 +131,8 @@ final class FlowControl {
     }
 
     /** Charges this connection to a principal's quota. */
-    void attachQuota(PrincipalUsage principalUsage) {
-        usage = principalUsage;
+    void attachQuota(OwnerUsage ownerUsage) {
+        usage = ownerUsage;
     }
 
     boolean isQuotaAttached() {
@@ -145,14 +145,13 @@ final class FlowControl {
      * @param type the command type code
      */
     boolean tryAcquirePermit(int type, int bytes) {
-        PrincipalUsage current = usage;
+        OwnerUsage current = usage;
         if (current == null || (permit == null && !current.isLimited())) {
+            recordInbound(bytes);
             return true;
         }
         if (permit == null) {
-            permit = WireAccessFilter.isRead(type)
-                    ? current.acquireOutbound(() -> {})
-                    : current.acquireInbound(bytes, () -> {});
+            permit = WireAccessFilter.isRead(type) ? current.acquireOutbound() : current.acquireInbound(bytes);
         }
         if (isAwaitingPermit()) {
             return false;

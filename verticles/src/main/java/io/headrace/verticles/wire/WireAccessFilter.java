@@ -98,9 +98,10 @@ final class WireAccessFilter {
             return true;
         }
         QuotaManager.Admission admission = quotas.connect(token(request).bearer());
-        connection.flow().attachQuota(admission.usage());
-        if (!admission.isAllowed()) {
-            String reason = admission.usage().connectionLimitMessage();
+        if (admission.isAllowed()) {
+            connection.flow().attachQuota(admission.usage());
+        } else {
+            String reason = admission.rejection();
             connection.send(new ErrorMessage(request.requestId(), request.segment(), reason, ErrorMessage.UNSPECIFIED));
             connection.fail(reason);
         }

@@ -14,6 +14,7 @@ import io.headrace.security.Authorizer;
 import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
+import io.headrace.security.Quota;
 import io.headrace.security.Ticket;
 import io.headrace.security.TicketGrant;
 import io.headrace.security.TicketTarget;
@@ -57,7 +58,7 @@ final class TicketTest {
 
     private String ticket(String stream) {
         return access.control
-                .issueTicket(admin, "", List.of(TicketGrant.readStream("s", stream)), Long.MAX_VALUE)
+                .issueTicket(admin, "", Quota.UNLIMITED, List.of(TicketGrant.readStream("s", stream)), Long.MAX_VALUE)
                 .text();
     }
 
@@ -86,7 +87,7 @@ final class TicketTest {
 
     private Principal holder(TicketGrant grant) {
         String ticket = access.control
-                .issueTicket(admin, "ann", List.of(grant), Long.MAX_VALUE)
+                .issueTicket(admin, "ann", Quota.UNLIMITED, List.of(grant), Long.MAX_VALUE)
                 .text();
         return access.control.authenticateTicket(ticket).toCompletableFuture().join();
     }
@@ -133,7 +134,7 @@ final class TicketTest {
     void exchangesOnlyWholeStreamTicketsWithVersion030() throws Exception {
         TicketGrant limited = new TicketGrant(STREAM, KeySelection.key(bytes("ann")), true, false);
         assertThat(claimsOf(access.control
-                                .issueTicket(admin, "", List.of(limited), Long.MAX_VALUE)
+                                .issueTicket(admin, "", Quota.UNLIMITED, List.of(limited), Long.MAX_VALUE)
                                 .text())
                         .getAudience())
                 .doesNotContain("ticket");
@@ -192,6 +193,7 @@ final class TicketTest {
                 .issueTicket(
                         admin,
                         "",
+                        Quota.UNLIMITED,
                         List.of(TicketGrant.readStream("s", "t")),
                         access.control.clock().millis() + lifetime.toMillis())
                 .text();

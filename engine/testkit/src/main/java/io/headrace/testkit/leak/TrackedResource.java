@@ -16,8 +16,6 @@ final class TrackedResource {
             // Whether a stopped bookie or client releases its own buffers is outside this project's control.
             "org.apache.bookkeeper.",
             "org.apache.zookeeper.",
-            // These budgets measure a rate, and only the passing of time releases them.
-            ".PrincipalUsage.",
             // Listeners can still log events after the audit writer has stopped.
             ".AuditQueue.");
 

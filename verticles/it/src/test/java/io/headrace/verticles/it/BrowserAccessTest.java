@@ -24,10 +24,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
+import java.net.http.WebSocket;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -53,7 +56,6 @@ final class BrowserAccessTest {
     private static final String STREAM = "/v1/scopes/s/streams/t";
     private static final String ADMIN = Credentials.password("admin", "admin").authorization();
 
-    /** Separate from the WebSocket client, which would upgrade pooled connections that already count against a quota. */
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private Server<ServerAddresses> server;
@@ -67,11 +69,12 @@ final class BrowserAccessTest {
     void start(@TempDir Path directory) throws Exception {
         auditLog = directory.resolve("audit.log");
         accounts = new AccountFile(directory.resolve("accounts"), 1);
-        for (String user : List.of("admin", "backend", "limited")) {
+        for (String user : List.of("admin", "backend", "limited", "site", "slow")) {
             accounts.add(user, user);
             accounts.grant(user, "prn::*", Level.READ_UPDATE);
         }
-        Files.writeString(directory.resolve("quotas"), "limited: connections=1\n");
+        Files.writeString(
+                directory.resolve("quotas"), "limited: connections=1\nsite: connections=4 in=10kB/s\nslow: in=1kB/s\n");
         Map<String, String> settings =
                 new HashMap<>(Map.of("controller-port", "0", "store-port", "0", "http-port", "0"));
         settings.put("data", directory.resolve("data").toString());
@@ -269,8 +272,7 @@ final class BrowserAccessTest {
 
     @Test
     void appliesConnectionQuotaAcrossInstances() throws Exception {
-        // A connection is charged to its first user, so this keeps the next request out of the quota.
-        ticket("admin", 1);
+
         String ticket = ticket("limited", 300);
         try (TestWebSocketPeer admitted = subscriber(ticket);
                 TestWebSocketPeer rejected = socket("")) {
@@ -278,6 +280,69 @@ final class BrowserAccessTest {
             assertThat(rejected.next()).isEqualTo("closed 1013");
             assertReceivesEvent(admitted);
         }
+    }
+
+    private String subjectTicket(String issuer, String subject, String fields) throws Exception {
+        return post(
+                        "/v1/tickets",
+                        Credentials.password(issuer, issuer).authorization(),
+                        "{" + fields + "'subject':'" + subject
+                                + "','grants':[{'stream':'s/t','allow':['read','write']}]}")
+                .getString("ticket");
+    }
+
+    private HttpResponse<String> read(String ticket) throws Exception {
+        return send(request(STREAM + "/events?from=latest&ticket=" + ticket));
+    }
+
+    @Test
+    void keepsConnectionsForOtherSubjectsAndIssuer() throws Exception {
+        String ann = subjectTicket("site", "ann", "");
+        try (TestWebSocketPeer first = subscriber(ann);
+                TestWebSocketPeer second = subscriber(ann)) {
+            HttpResponse<String> rejected = read(ann);
+            assertReadable(rejected, 429);
+            assertThat(rejected.body()).contains("user:site/ann", "limit: 4");
+            assertThat(rejected.headers().firstValue("Retry-After")).isPresent();
+            assertReadable(read(subjectTicket("site", "bob", "")), 200);
+            assertThat(authenticate(first, ann).getString("op")).isEqualTo("authenticated");
+            assertReceivesEvent(second);
+        }
+    }
+
+    @Test
+    void chargesEachRequestOfSharedConnectionToItsOwner() throws Exception {
+        HttpClient proxy =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        String ann = "Bearer " + subjectTicket("slow", "ann", "");
+        String bob = "Bearer " + subjectTicket("slow", "bob", "");
+        // At 1 kB/s, whoever is charged for one of these bodies waits for longer than a request may take.
+        for (String caller : List.of(ann, ADMIN, ADMIN, bob)) {
+            HttpRequest append = request(STREAM + "/events")
+                    .header("Authorization", caller)
+                    .POST(BodyPublishers.ofString("x".repeat(500_000)))
+                    .build();
+            assertReadable(proxy.send(append, BodyHandlers.ofString()), 201);
+        }
+        assertThat(subjectTicket("slow", "carl", "")).isNotEmpty();
+        assertThatThrownBy(() -> send(
+                        request(STREAM + "/events").header("Authorization", ann).timeout(Duration.ofMillis(500))))
+                .isInstanceOf(HttpTimeoutException.class);
+    }
+
+    @Test
+    void appliesQuotaOfTicket() throws Exception {
+        String ticket = subjectTicket("admin", "capped", "'quota':{'connections':1},");
+        assertReadable(read(ticket), 200);
+        URI uri = URI.create("ws://" + server.addresses().http() + "/v1/socket");
+        String other = subjectTicket("admin", "upgraded", "'quota':{'connections':1},");
+        WebSocket socket = HTTP.newWebSocketBuilder()
+                .header("Authorization", "Bearer " + other)
+                .buildAsync(uri, new WebSocket.Listener() {})
+                .join();
+        assertThat(read(other).body()).contains("user:admin/upgraded (limit: 1, set by its ticket)");
+        socket.abort();
+        assertReadable(read(ticket), 200);
     }
 
     @Test

@@ -79,8 +79,9 @@ public final class SocketAccessFilter {
      * subscriptions and transactions continue. After a failure, the previous credentials remain in effect.
      */
     Future<Principal> authenticate(Context loop, Channel channel, String token) {
-        return auth.authenticateSocket(loop, channel, origin, token).map(next -> {
+        return auth.authenticateSocket(loop, origin, token).map(next -> {
             usedActions.forEach(action -> auth.require(origin, next, "authenticate on a WebSocket", action));
+            auth.admitSocket(channel, origin, next);
             principal = next;
             creator = auth.creatorFor(origin, next);
             return next;

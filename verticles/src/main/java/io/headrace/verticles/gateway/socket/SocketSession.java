@@ -180,6 +180,7 @@ public final class SocketSession implements SocketPeer {
         if (heartbeatMillis > 0) {
             heartbeatTimer = vertx.setPeriodic(heartbeatMillis, id -> sendHeartbeat());
         }
+        QuotaManager.onUpgraded(channel);
         socket.textMessageHandler(this::onText);
         socket.binaryMessageHandler(this::onBinary);
         socket.frameHandler(this::onFrame);
