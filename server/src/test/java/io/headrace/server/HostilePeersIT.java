@@ -10,6 +10,7 @@ import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.verticles.net.ConnectionLimiter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -78,9 +79,9 @@ final class HostilePeersIT {
         }
     }
 
-    /** Existing connections are unaffected, and closing one frees capacity. */
+    /** Connections that are in use are unaffected. */
     @Test
-    void rejectsConnectionsAboveLimit() throws Exception {
+    void closesSilentConnectionsAboveLimit() throws Exception {
         try (ServerProcess server = ServerProcess.standalone(
                 temporary, temporary.resolve("data"), "--connections", "3", "--http-connections", "3")) {
             ReadyLine addresses = server.awaitReady();
@@ -88,10 +89,14 @@ final class HostilePeersIT {
                 awaitProgress(bystander, server);
                 for (String address : List.of(addresses.store(), addresses.http())) {
                     List<Socket> sockets = new ArrayList<>();
-                    for (int i = 0; i < 5; i++) {
+                    for (int i = 0; i < 5 + ConnectionLimiter.RESERVE; i++) {
                         sockets.add(connect(address));
                     }
-                    assertClosed(address, new byte[0]);
+                    String listener = address.equals(addresses.store()) ? "store" : "HTTP";
+                    while (server.errorLines().stream()
+                            .noneMatch(line -> line.contains("make room for another: the " + listener))) {
+                        awaitProgress(bystander, server);
+                    }
                     for (Socket socket : sockets) {
                         socket.close();
                     }

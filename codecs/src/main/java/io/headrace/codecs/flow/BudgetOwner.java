@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.flow;
 
+import io.netty.util.NetUtil;
+import java.util.Arrays;
+
 /**
  * The client to which a reservation in a {@link ByteBudget} is charged. Accounts share a budget, and the subjects of an
  * account share its part.
@@ -18,9 +21,17 @@ public record BudgetOwner(String account, String subject) {
         return new BudgetOwner(account, "");
     }
 
-    /** Returns the owner of requests without credentials from a network address, which excludes the port. */
+    /**
+     * Returns the owner of requests without credentials from a network address, which excludes the port. IPv6
+     * addresses in one /64 network have one owner, because a single host can use all of them.
+     */
     public static BudgetOwner ofAddress(String address) {
-        return new BudgetOwner(ANONYMOUS, address);
+        byte[] bytes = address.indexOf(':') < 0 ? null : NetUtil.createByteArrayFromIpAddressString(address);
+        if (bytes == null) {
+            return new BudgetOwner(ANONYMOUS, address);
+        }
+        Arrays.fill(bytes, bytes.length / 2, bytes.length, (byte) 0);
+        return new BudgetOwner(ANONYMOUS, NetUtil.bytesToIpAddress(bytes) + "/64");
     }
 
     /** Returns the name for messages, such as {@code user:site/ann} or {@code anonymous/192.0.2.1}. */

@@ -10,11 +10,11 @@ import io.headrace.server.metrics.Metrics;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.ClientAuth;
-import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -75,21 +75,14 @@ public final class BookieHealthServer {
                 .setKeyCertOptions(KeyCertOptions.wrap(tls.keyManager()))
                 .setTrustOptions(new PemTrustOptions().addCertPath(tls.caFile().toString()))
                 .setClientAuth(ClientAuth.REQUEST));
-        HttpServer server =
-                vertx.createHttpServer(options).connectionHandler(this::accept).requestHandler(this::handle);
+        HttpServer server = vertx.createHttpServer(options)
+                .connectionHandler(connection -> limit.register(Channels.of(connection)))
+                .requestHandler(this::handle);
         return Await.result(
                         "opening port " + port + " (--" + Settings.BOOKIE_HTTP_PORT.name() + ")",
                         server.listen(port, host.getHostAddress()),
                         TIMEOUT)
                 .actualPort();
-    }
-
-    private void accept(HttpConnection connection) {
-        if (limit.tryReserve(connection.remoteAddress())) {
-            connection.closeHandler(closed -> limit.release());
-        } else {
-            var unused = connection.close();
-        }
     }
 
     private void handle(HttpServerRequest request) {

@@ -48,6 +48,7 @@ import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.gateway.data.GatewayResources;
 import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.wire.WireOptions;
@@ -328,6 +329,7 @@ public final class Listeners {
                 dataOptions(settings).maxMessageBytes(),
                 security.tls(),
                 new ConnectionLimiter("HTTP", limits.http()),
+                new ClientAddressResolver(settings.get(Settings.HTTP_PROXIES)),
                 cors);
         Queue<GatewayVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<GatewayVerticle> factory = () -> {

@@ -14,7 +14,7 @@ import java.lang.management.ManagementFactory;
  * @param http the limit of the HTTP listener
  */
 public record ConnectionLimits(int perListener, int http) {
-    /** File descriptors reserved for storage: ledgers, row tables and chunks. */
+    /** File descriptors reserved for storage: ledgers, row tables and chunks. Also covers the listeners' reserves. */
     public static final long STORAGE_FILES = 2_048;
 
     /** If not even this many connections fit, the server warns instead of lowering a default further. */

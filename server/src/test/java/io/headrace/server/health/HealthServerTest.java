@@ -8,6 +8,8 @@ import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.CorsPolicy;
 import io.headrace.verticles.gateway.GatewayVerticle;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
 import io.vertx.core.Vertx;
@@ -18,6 +20,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocket;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -49,8 +52,10 @@ final class HealthServerTest {
     @Test
     void doesNotCountClosedWebSocketsAgainstConnectionLimit() throws Exception {
         Router router = Router.router(vertx);
-        router.get("/socket").handler(context -> context.request().toWebSocket());
+
         ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
+        router.get("/socket").handler(HttpAuthHandler::admitUpgrade).handler(context -> context.request()
+                .toWebSocket());
         HealthServer.mount(api, vertx, () -> new HealthServer.Report(true, new JsonObject()), () -> "");
         GatewayVerticle gateway = new GatewayVerticle(
                 new GatewayVerticle.SharedListener(
@@ -60,6 +65,7 @@ final class HealthServerTest {
                         1 << 20,
                         ListenerTls.OFF,
                         new ConnectionLimiter("HTTP", 3),
+                        new ClientAddressResolver(List.of()),
                         new CorsPolicy(Set.of())),
                 () -> api);
         vertx.deployVerticle(gateway).await(HANG_SECONDS, TimeUnit.SECONDS);

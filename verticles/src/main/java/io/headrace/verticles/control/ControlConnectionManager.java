@@ -56,11 +56,7 @@ final class ControlConnectionManager {
 
     /** Sets up a new connection before any request is read from it. */
     void accept(HttpConnection connection) {
-        if (!limit.tryReserve(connection.remoteAddress())) {
-            var unused = connection.close();
-            return;
-        }
-        connection.closeHandler(v -> limit.release());
+        limit.register(Channels.of(connection));
         Channels.setIdleTimeout(connection, idleSeconds);
         Channels.copyInput(connection);
         unsent.register(Channels.of(connection));
@@ -157,6 +153,12 @@ final class ControlConnectionManager {
             log.warn("Rejected message from {}: not a valid {} request", connection.remoteAddress(), procedure);
             call.response().cancel();
         }
+    }
+
+    /** Closes a connection once its final responses have had time to arrive, so that the client can try another node. */
+    static void closeAfterGracePeriod(Channel channel) {
+        var unused = channel.eventLoop()
+                .schedule(() -> Channels.abort(channel), SHUTDOWN_GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static void shutdown(HttpConnection connection) {

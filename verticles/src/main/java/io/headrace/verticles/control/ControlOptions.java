@@ -6,7 +6,7 @@ package io.headrace.verticles.control;
  *
  * @param host the bind address
  * @param port the port to bind, or 0 for an ephemeral port
- * @param maxConnections the maximum number of connections; further ones are rejected
+ * @param maxConnections the maximum number of connections, which {@code ConnectionLimiter} divides among their owners
  * @param initialIdleSeconds the idle timeout for connections that have not sent any data; gRPC clients send data immediately
  * @param idleSeconds the idle timeout for all other connections; must exceed the time that a call waits for its
  *     response

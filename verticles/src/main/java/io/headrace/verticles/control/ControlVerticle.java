@@ -35,6 +35,7 @@ import io.headrace.security.Principal;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientCertificateUser;
+import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.quota.AppendStreamCreator;
 import io.headrace.verticles.quota.QuotaManager;
@@ -167,8 +168,7 @@ public final class ControlVerticle extends VerticleBase {
                         new HttpServerOptions()
                                 .setHost(options.host())
                                 .setPort(options.port())
-                                // Applies only until a connection sends data, because it does not count toward the
-                                // limit before then.
+                                // Applies only until a connection sends data.
                                 .setIdleTimeout(options.initialIdleSeconds())
                                 .setUseAlpn(tls.isEnabled()),
                         new PlainTextCallHandler(
@@ -331,6 +331,13 @@ public final class ControlVerticle extends VerticleBase {
             return;
         }
         access.audit().add(AuditEvent.login(responder.origin, caller));
+
+        String limitError = ConnectionLimiter.admit(responder.connection, caller.owner(responder.origin.address()));
+        if (!limitError.isEmpty()) {
+            responder.fail(GrpcStatus.UNAVAILABLE, limitError);
+            ControlConnectionManager.closeAfterGracePeriod(responder.connection);
+            return;
+        }
         String quotaError = quotas.admitCall(responder.connection, caller.id(), request.getSerializedSize());
 
         if (!quotaError.isEmpty()) {

@@ -77,8 +77,8 @@ final class PlainTextCallHandler implements PlainTextHandler {
         int prefixLength = Math.min(initialBytes.readableBytes(), PREFACE.readableBytes());
         if (!initialBytes.slice(initialBytes.readerIndex(), prefixLength).equals(PREFACE.slice(0, prefixLength))) {
             fallback.accept(channel, initialBytes);
-        } else if (limit.tryReserve(channel.remoteAddress())) {
-            channel.closeFuture().addListener(closed -> limit.release());
+        } else {
+            limit.register(channel);
             channel.pipeline()
                     .addLast(
                             new IdleStateHandler(0, 0, idleSeconds),
@@ -95,8 +95,6 @@ final class PlainTextCallHandler implements PlainTextHandler {
                                 }
                             }),
                             new CloseHandler());
-        } else {
-            Channels.abort(channel);
         }
     }
 

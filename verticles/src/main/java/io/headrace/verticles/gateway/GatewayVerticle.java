@@ -4,9 +4,11 @@ package io.headrace.verticles.gateway;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpConnection;
@@ -49,6 +51,7 @@ public final class GatewayVerticle extends VerticleBase {
             int maxMessageBytes,
             ListenerTls tls,
             ConnectionLimiter connections,
+            ClientAddressResolver addresses,
             CorsPolicy cors) {}
 
     private final SharedListener listener;
@@ -112,18 +115,17 @@ public final class GatewayVerticle extends VerticleBase {
     }
 
     private void accept(HttpConnection connection) {
-        if (listener.connections().tryReserve(connection.remoteAddress())) {
-            Channels.limitReadBatch(connection);
-            Channels.copyInput(connection);
-            unsent.register(Channels.of(connection));
-            Channels.of(connection).closeFuture().addListener(closed -> listener.connections()
-                    .release());
-        } else {
-            var unused = connection.close();
-        }
+        listener.connections().register(Channels.of(connection));
+        Channels.limitReadBatch(connection);
+        Channels.copyInput(connection);
+        unsent.register(Channels.of(connection));
     }
 
     private void handle(HttpServerRequest request, ApiRouter routes) {
+        Channel channel = Channels.of(request.connection());
+        if (listener.addresses().onRequest(request)) {
+            listener.connections().reuse(channel, ClientAddressResolver.addressOf(channel));
+        }
         listener.cors().addHeaders(request);
         try {
             request.params();

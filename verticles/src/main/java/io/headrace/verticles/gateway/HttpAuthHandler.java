@@ -21,7 +21,9 @@ import io.headrace.security.Principal;
 import io.headrace.security.Ticket;
 import io.headrace.security.TicketHolder;
 import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ClientCertificateUser;
+import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.quota.AppendStreamCreator;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
@@ -67,6 +69,7 @@ public final class HttpAuthHandler {
     private static final String PRINCIPAL = HttpAuthHandler.class.getName();
     private static final String LOGIN = HttpAuthHandler.class.getName() + ".login";
     private static final String ACTION = HttpAuthHandler.class.getName() + ".action";
+    private static final String ORIGIN = HttpAuthHandler.class.getName() + ".origin";
 
     /** A long-lived operation that must end when its permission is revoked. */
     private record PermissionWatch(Supplier<Principal> principal, Predicate<Principal> isAllowed, Runnable onRevoked) {}
@@ -116,7 +119,12 @@ public final class HttpAuthHandler {
             require(context, action);
             context.put(ACTION, action);
         }
-        context.next();
+        // Probes and monitoring must work on a full listener, and must not displace a user.
+        if (action.operation().isPublic() || action.operation() == Operation.MONITOR) {
+            context.next();
+        } else {
+            admitConnection(context);
+        }
     }
 
     /** Returns the action of the request's route. */
@@ -256,8 +264,36 @@ public final class HttpAuthHandler {
     }
 
     private static Origin originOf(RoutingContext context) {
-        return new Origin(
-                Origin.HTTP, String.valueOf(context.request().remoteAddress().hostAddress()));
+        // Kept with the request, because a proxy reuses the connection for other clients.
+        return (Origin) context.data()
+                .computeIfAbsent(
+                        ORIGIN,
+                        key -> new Origin(
+                                Origin.HTTP,
+                                ClientAddressResolver.addressOf(
+                                        Channels.of(context.request().connection()))));
+    }
+
+    /** Continues a request if its owner may keep the connection. */
+    private static void admitConnection(RoutingContext context) {
+        String error = ConnectionLimiter.admit(Channels.of(context.request().connection()), ownerOf(context));
+        if (error.isEmpty()) {
+            context.next();
+        } else {
+            context.response()
+                    .putHeader(HttpHeaders.RETRY_AFTER, "5")
+                    .putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+            sendProblem(context, new ProblemException(503, error));
+        }
+    }
+
+    /** Admits the connection of an authenticated WebSocket upgrade. Any other is admitted when its peer logs in. */
+    public static void admitUpgrade(RoutingContext context) {
+        if (principalOf(context) == AccessService.ANONYMOUS) {
+            context.next();
+        } else {
+            admitConnection(context);
+        }
     }
 
     private void handle(RoutingContext context) {
@@ -310,6 +346,10 @@ public final class HttpAuthHandler {
                 : "";
         if (!quotaError.isEmpty()) {
             throw new ProblemException(429, quotaError);
+        }
+        String limitError = ConnectionLimiter.admit(connection, principal.owner(origin.address()));
+        if (!limitError.isEmpty()) {
+            throw new ProblemException(503, limitError);
         }
     }
 
@@ -491,7 +531,10 @@ public final class HttpAuthHandler {
     }
 
     private void reject(RoutingContext context, @Nullable Throwable cause) {
-        ProblemException problem = handleLoginFailure(context, cause);
+        sendProblem(context, handleLoginFailure(context, cause));
+    }
+
+    private static void sendProblem(RoutingContext context, ProblemException problem) {
         if (problem.status() == 503 && EVENT_STREAM.equals(context.request().getHeader(HttpHeaders.ACCEPT))) {
             // An EventSource reconnects only after status 200.
             JsonObject error = JsonObject.of("status", problem.status(), "detail", problem.getMessage());

@@ -8,15 +8,19 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.impl.ConnectionBase;
 
 /** Utilities for the Netty channels underlying Vert.x connections. */
@@ -29,7 +33,38 @@ public final class Channels {
 
     private static final int LINGER_IDLE_SECONDS = 1;
 
+    private static final AttributeKey<Boolean> IS_OBSERVED = AttributeKey.valueOf(Channels.class, "isObserved");
+
     private Channels() {}
+
+    /**
+     * Reports each further connection to the listening socket that has accepted {@code channel}, on the new connection's event loop
+     * and before any data arrives. Only the first call for a listening socket has an effect.
+     */
+    public static void onSiblingAccepted(Channel channel, Handler<Channel> receiver) {
+        Channel listening = channel.parent();
+        if (listening == null || listening.attr(IS_OBSERVED).setIfAbsent(true) != null) {
+            return;
+        }
+        ChannelInitializer<Channel> initializer = new ChannelInitializer<>() {
+            @Override
+            protected void initChannel(Channel accepted) {
+                receiver.handle(accepted);
+            }
+        };
+        listening.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+                ((Channel) accepted).pipeline().addFirst(initializer);
+                ctx.fireChannelRead(accepted);
+            }
+        });
+    }
+
+    /** Returns the channel of a TCP connection. */
+    public static Channel of(NetSocket socket) {
+        return ((NetSocketInternal) socket).channelHandlerContext().channel();
+    }
 
     /**
      * Returns the channel of an HTTP connection. The channel remains valid after a WebSocket upgrade, when Vert.x no

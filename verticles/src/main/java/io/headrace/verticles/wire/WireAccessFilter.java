@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AdminRequest;
@@ -74,6 +75,8 @@ final class WireAccessFilter {
     /** The {@link System#nanoTime} of the last writer check. */
     private long lastWriterCheckNanos = System.nanoTime();
 
+    private boolean isAdmitted;
+
     WireAccessFilter(WireConnection connection, WireNode node) {
         this.connection = connection;
         this.authorizer = new Authorizer(node.access(), denial -> node.log().warn("{}", denial));
@@ -87,7 +90,17 @@ final class WireAccessFilter {
         if (verdict != Verdict.ALLOWED) {
             deny(request, verdict);
         }
-        return verdict == Verdict.ALLOWED && checkConnectionQuota(request);
+        return verdict == Verdict.ALLOWED && checkConnectionQuota(request) && checkConnectionLimit(request);
+    }
+
+    private boolean checkConnectionLimit(Request request) {
+        if (!isAdmitted) {
+            isAdmitted = connection.admit(
+                    access == AccessService.OPEN
+                            ? BudgetOwner.ofAddress(origin().address())
+                            : BudgetOwner.ofAccount(token(request).bearer()));
+        }
+        return isAdmitted;
     }
 
     /**

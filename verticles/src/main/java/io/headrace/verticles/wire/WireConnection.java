@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.wire.FailureReply;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.FrameHeader;
@@ -12,6 +13,8 @@ import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
+import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
 import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import io.netty.buffer.ByteBuf;
@@ -98,6 +101,15 @@ final class WireConnection {
     /** Returns the connection ID, which is unique within this process. */
     long id() {
         return id;
+    }
+
+    /** Counts this connection against the listener's limit. If the owner may not keep it, closes it and returns false. */
+    boolean admit(BudgetOwner client) {
+        String error = ConnectionLimiter.admit(Channels.of(socket), client);
+        if (!error.isEmpty()) {
+            close(error);
+        }
+        return error.isEmpty();
     }
 
     SocketAddress peer() {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -54,19 +55,11 @@ public final class WireVerticle extends VerticleBase {
     }
 
     private void accept(NetSocket socket) {
-        if (!node.limit().tryReserve(socket.remoteAddress())) {
-            Sockets.abort(socket);
-            return;
-        }
+        node.limit().register(Channels.of(socket));
         Sockets.shortenKeepAlive(socket);
-        WireConnection connection = new WireConnection(node, context, socket, this::onClosed);
+        WireConnection connection = new WireConnection(node, context, socket, connections::remove);
         connections.add(connection);
         connection.start();
-    }
-
-    private void onClosed(WireConnection connection) {
-        connections.remove(connection);
-        node.limit().release();
     }
 
     private void tick() {

@@ -19,7 +19,7 @@
  *   <li><b>Replies</b> are queued unencoded until the peer has read the previous ones. Reads return less data as the
  *       unsent backlog grows. Stalled peers are disconnected while the node-wide backlog is high.
  *   <li><b>Pending reads</b> are limited by count per connection. A connection that exceeds the limit is closed.
- *   <li><b>Connections</b> are limited per listener; further ones are rejected.
+ *   <li><b>Connections</b> are limited per listener and divided among owners ({@code ConnectionLimiter}).
  * </ul>
  *
  * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code WireWriterManager} retries the

@@ -327,7 +327,7 @@ final class HostilePeersTest {
             socket.getOutputStream().write(Http2TestFrames.request("a"));
             assertThat(Http2TestFrames.firstFrameOfStream(socket, 1)).isEqualTo(Http2TestFrames.HEADERS);
         }
-        sendUntilClosed(Http2TestFrames.preface());
+        sendUntilClosed(Http2TestFrames.request("a"));
         awaitWarnings(1, "Rejected connection");
         assertStillServes();
         sockets.get(0).close();
@@ -378,7 +378,9 @@ final class HostilePeersTest {
                     .isLessThan(deadline);
             try (Socket socket = connect()) {
                 socket.getOutputStream().write(Http2TestFrames.request("a"));
-                accepted = Http2TestFrames.firstFrameOfStream(socket, 1) == Http2TestFrames.HEADERS;
+                // A rejected call has no message.
+                accepted = Http2TestFrames.firstFrameOfStream(socket, 1) == Http2TestFrames.HEADERS
+                        && Http2TestFrames.firstFrameOfStream(socket, 1) == 0;
             } catch (IOException rejected) {
                 LockSupport.parkNanos(1_000_000);
             }

@@ -24,6 +24,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -110,13 +112,15 @@ final class PlainTextCallHandlerTest {
 
     @Test
     void enforcesConnectionLimit() throws IOException {
-        try (Socket first = connect(Http2TestFrames.preface());
-                Socket second = connect(Http2TestFrames.preface())) {
-            assertThat(Http2TestFrames.nextFrame(first).type()).isEqualTo(Http2TestFrames.SETTINGS);
-            assertThat(Http2TestFrames.nextFrame(second).type()).isEqualTo(Http2TestFrames.SETTINGS);
-            try (Socket third = connect(Http2TestFrames.preface())) {
-                assertCloses(third);
-            }
+        calls = new PlainTextCallHandler(limit, 2 * HANG_MILLIS / 1_000, ServerResponse::getDefaultInstance);
+        List<Socket> sockets = new ArrayList<>();
+        for (int i = 0; i <= CONNECTIONS + ConnectionLimiter.RESERVE; i++) {
+            sockets.add(connect(Http2TestFrames.preface()));
+            assertThat(Http2TestFrames.nextFrame(sockets.get(i)).type()).isEqualTo(Http2TestFrames.SETTINGS);
+        }
+        assertCloses(sockets.get(0));
+        for (Socket socket : sockets) {
+            socket.close();
         }
         awaitAllClosed();
     }

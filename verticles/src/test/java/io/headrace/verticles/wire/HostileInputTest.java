@@ -208,10 +208,10 @@ final class HostileInputTest {
         try (TestStore small = new TestStore(vertx, TestStore.OPTIONS.withMaxConnections(2), 64 << 20)) {
             WireClient first = small.connect();
             WireClient second = small.connect();
-            first.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
-            second.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+            first.createSegment("first");
+            second.createSegment("second");
             try (WireClient third = small.connect()) {
-                third.assertClosed();
+                third.send(new GetStreamSegmentInfo(1, "first", "")).assertClosed();
             }
             first.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
             second.close();
@@ -219,7 +219,7 @@ final class HostileInputTest {
                     "the second connection is closed",
                     () -> small.node.counters().openConnections() == 1);
             try (WireClient fourth = small.connect()) {
-                fourth.assertReply(KeepAlive.INSTANCE, KeepAlive.INSTANCE);
+                fourth.createSegment("fourth");
             }
             first.close();
         }

@@ -2,6 +2,9 @@
 package io.headrace.server.settings;
 
 import io.headrace.codecs.node.Endpoint;
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -283,6 +286,31 @@ public record Setting<T>(
                     }
                     return origins;
                 });
+    }
+
+    /** Creates a setting for IP addresses and networks. Host names are not accepted. */
+    static Setting<List<IpSubnetFilterRule>> networks(String name, String description) {
+        return new Setting<>(
+                name,
+                "NETWORKS",
+                "",
+                "comma-separated IP addresses or networks such as 10.0.0.0/24, or empty",
+                description,
+                text -> Arrays.stream(text.split(","))
+                        .map(String::strip)
+                        .filter(network -> !network.isEmpty())
+                        .map(Setting::network)
+                        .toList());
+    }
+
+    private static IpSubnetFilterRule network(String text) {
+        String[] parts = text.split("/", 2);
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(parts[0]);
+        if (address == null) {
+            throw new IllegalArgumentException();
+        }
+        int prefix = parts.length == 2 ? Integer.parseInt(parts[1]) : address.getAddress().length * Byte.SIZE;
+        return new IpSubnetFilterRule(address, prefix, IpFilterRuleType.ACCEPT);
     }
 
     /** @param none a keyword accepted instead of a URI, such as {@code none} */

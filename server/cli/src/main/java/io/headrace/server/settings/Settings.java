@@ -5,6 +5,7 @@ import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.NodeLimits;
 import io.headrace.codecs.node.Role;
 import io.headrace.security.Level;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -197,7 +198,7 @@ public final class Settings {
             1_000_000,
             NodeLimits.DEFAULT_CONNECTIONS,
             "Maximum number of concurrent connections to the controller, and to the segment store."
-                    + " Further connections are rejected. A"
+                    + " At the limit, the user with the most connections yields to others. A"
                     + " busy connection may use a few hundred kilobytes of direct memory."
                     + " The default is lowered if the open file limit requires it.");
 
@@ -207,8 +208,9 @@ public final class Settings {
             1,
             1_000_000,
             12_000,
-            "Maximum number of concurrent HTTP and WebSocket connections, including health probes. Further"
-                    + " connections are rejected. The default is lowered if the open file limit requires it.");
+            "Maximum number of concurrent HTTP and WebSocket connections. At the limit, the user with the most"
+                    + " connections yields to others, and health probes are still served."
+                    + " The default is lowered if the open file limit requires it.");
 
     public static final Setting<Integer> HTTP_MESSAGE_KIB = Setting.number(
             "http-message-kib",
@@ -222,6 +224,11 @@ public final class Settings {
             "http-origins",
             "Origins allowed to make cross-origin browser requests (CORS). Same-origin requests and"
                     + " non-browser clients are always allowed.");
+
+    public static final Setting<List<IpSubnetFilterRule>> HTTP_PROXIES = Setting.networks(
+            "http-proxies",
+            "Reverse proxies and load balancers that are trusted to supply the client's address in X-Forwarded-For."
+                    + " The address appears in the audit trail, and identifies a client before it logs in.");
 
     public static final Setting<Optional<Integer>> SEGMENTS_PARTITIONS = Setting.optionalNumber(
             "segments-partitions",
@@ -568,6 +575,7 @@ public final class Settings {
             HTTP_CONNECTIONS,
             HTTP_MESSAGE_KIB,
             HTTP_ORIGINS,
+            HTTP_PROXIES,
             SEGMENTS_PARTITIONS,
             STREAMS_PARTITIONS,
             EVENT_LOOPS,

@@ -113,6 +113,7 @@ public final class DataApi implements SocketEnvironment {
         router.filter("/v1/*", RequestPathValidator::check);
         router.get(SOCKET, Operation.CONNECT)
                 .handler(api.auth::authenticateUpgrade)
+                .handler(HttpAuthHandler::admitUpgrade)
                 .handler(api::upgrade);
         RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
         new EventRoutes(api.auth, api.publisher, api.producers, api.reader, bodyReader, options).mount(router);

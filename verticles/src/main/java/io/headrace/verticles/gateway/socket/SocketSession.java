@@ -15,6 +15,7 @@ import io.headrace.formats.ProblemException;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.VertxInternals;
@@ -158,9 +159,7 @@ public final class SocketSession implements SocketPeer {
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = environment.options();
         this.access = new SocketAccessFilter(
-                environment.auth(),
-                principal,
-                new Origin(Origin.HTTP, String.valueOf(socket.remoteAddress().hostAddress())));
+                environment.auth(), principal, new Origin(Origin.HTTP, ClientAddressResolver.addressOf(channel)));
         this.subscriptionHandler = environment.newSubscriptionHandler(this, access);
         this.publishHandler = environment.newPublishHandler(this, access);
         this.receiveBudget = environment.receiveBudget();
