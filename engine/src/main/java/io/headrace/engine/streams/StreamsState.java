@@ -34,6 +34,7 @@ final class StreamsState {
     final NavigableMap<String, ScopeData> scopes = new TreeMap<>();
     final TransactionOutcomeCache completed = new TransactionOutcomeCache();
 
+    final RecentDeletions deletions = new RecentDeletions();
     final LayeredState keyed = new LayeredState();
     final StreamRows streamRows = new StreamRows(keyed);
     final StreamCache cache = new StreamCache(streamRows);
@@ -194,6 +195,9 @@ final class StreamsState {
             return;
         }
         hasLayoutChanged |= row instanceof GroupRow;
+        if (row instanceof TableRow table && table.state() == Row.TableState.DELETING) {
+            deletions.add(new StreamName(table.scope(), table.table()));
+        }
         if (!(row instanceof WorkRow)) {
             size.add(row);
         }
@@ -209,6 +213,7 @@ final class StreamsState {
         }
         updateStream(stream, entry -> entry.remove(stream, row));
         if (row instanceof StreamRow) {
+            deletions.add(stream);
             // Subscriber positions are invalid once the stream is deleted. The deletion workflow logs the subscriptions
             // again without positions.
             List.copyOf(subscribers(stream).values()).forEach(this::removeSubscriber);

@@ -395,6 +395,9 @@ public final class ClusterNode {
         DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, List::of);
         return router -> {
             routes.mount(router);
+            router.auth()
+                    .setRevocationCondition(
+                            () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
             integrity.mount(router);
             NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::view, security);
             doctor.mount(router);

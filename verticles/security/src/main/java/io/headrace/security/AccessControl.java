@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
     private final Level requiredReaderLevel;
     private final AuditTrail audit;
     private final InstantSource clock;
+    private final AtomicLong version = new AtomicLong();
 
     private AccessControl(AccessOptions options, AuditTrail audit, InstantSource clock) throws IOException {
         this.audit = audit;
@@ -152,6 +154,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
         for (WatchedFile<?> file : files) {
             AccountRegistry before = accounts.content();
             if (file.poll()) {
+                version.incrementAndGet();
                 if (file == accounts) {
                     accounts.content().changesSince(before).forEach(audit::add);
                 } else {
@@ -194,6 +197,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
             change.applyTo(new AccountFile(accounts.path()));
             return null;
         });
+    }
+
+    @Override
+    public long version() {
+        return version.get();
     }
 
     @Override
@@ -347,10 +355,21 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     @Override
     public Ticket issueTicket(
-            Principal issuer, String subject, Quota quota, List<TicketGrant> grants, long expiresMillis) {
+            Principal issuer,
+            String subject,
+            Quota quota,
+            long lastRevocation,
+            List<TicketGrant> grants,
+            long expiresMillis) {
         Authorizer authorizer = new Authorizer(this, denial -> {});
         return tickets.issue(
-                issuer, subject, quota, grants, expiresMillis, action -> authorizer.isAllowed(issuer, action));
+                issuer,
+                subject,
+                quota,
+                lastRevocation,
+                grants,
+                expiresMillis,
+                action -> authorizer.isAllowed(issuer, action));
     }
 
     @Override

@@ -102,11 +102,17 @@ public interface AccessService {
      *
      * @param subject identifies the holder among those of this issuer; see {@link TicketHolder#producerName}
      * @param quota the limits of the subject, each at least 1; the stream limit is ignored
+     * @param lastRevocation the value stored under {@link TicketSubject#revocationKey}, or 0; a greater one ends the ticket
      * @param grants at least one
      * @param expiresMillis the expiry time in epoch milliseconds; capped at that of the issuer's credentials
      */
     default Ticket issueTicket(
-            Principal issuer, String subject, Quota quota, List<TicketGrant> grants, long expiresMillis) {
+            Principal issuer,
+            String subject,
+            Quota quota,
+            long lastRevocation,
+            List<TicketGrant> grants,
+            long expiresMillis) {
         return new Ticket(Ticket.PREFIX + "unsecured", expiresMillis);
     }
 
@@ -162,6 +168,11 @@ public interface AccessService {
     default CompletionStage<Void> changeAccounts(AccountFile.Change change) {
         return CompletableFuture.failedFuture(new IllegalArgumentException(
                 "accounts are not available because security is disabled; start the server with" + " --security on"));
+    }
+
+    /** Returns a number that changes after the accounts, signing keys or claim rules have changed. Thread-safe. */
+    default long version() {
+        return 0;
     }
 
     /** Returns the clock by which credentials expire. */

@@ -53,6 +53,7 @@ public record Action(Operation operation, String scope, String name, List<Resour
         return switch (operation.target()) {
             case SERVER -> Resource.ROOT;
             case ACCOUNT -> Resource.account(name);
+            case SUBJECT -> new Resource(scope + "/subject:" + name);
             case SCOPE -> Resource.scope(scope);
             case STREAM -> Resource.stream(scope, name);
             case GROUP -> Resource.readerGroup(scope, name);
@@ -63,7 +64,7 @@ public record Action(Operation operation, String scope, String name, List<Resour
     /** Returns the resource on which access to the target is granted. */
     Resource governingResource() {
         return switch (operation.target()) {
-            case ACCOUNT -> Resource.ACCOUNTS;
+            case ACCOUNT, SUBJECT -> Resource.ACCOUNTS;
             case STREAM -> Resource.ofSegments(scope, name);
             case SERVER, SCOPE, GROUP, TABLE -> target();
         };

@@ -152,7 +152,7 @@ public final class Authorizer {
         if (principal instanceof TicketHolder holder) {
             return operation.requiresPermission()
                     ? holder.findGrant(action) != null
-                    : operation != Operation.ISSUE_TICKET;
+                    : operation.isPublic() || operation == Operation.USE_API;
         }
         return principal != AccessService.ANONYMOUS || operation.isPublic();
     }

@@ -38,6 +38,13 @@ public enum Operation {
     GET_STORE_TOKEN(Target.STREAM, AccessRule.ANY_SEGMENT_ACCESS, "Obtain a delegation token"),
     READ_STREAM(Target.STREAM, AccessRule.READ, "Read the events, watermarks or metadata of a stream"),
     ISSUE_TICKET(Target.SERVER, AccessRule.AUTHENTICATED, "Issue a ticket for operations that the caller may perform"),
+    REVOKE_OWN_TICKETS(
+            Target.SUBJECT,
+            AccessRule.AUTHENTICATED,
+            "Revoke the tickets that the caller has issued to a subject",
+            "revokeTickets"),
+    REVOKE_TICKETS(
+            Target.SUBJECT, AccessRule.UPDATE, "Revoke the tickets of another issuer's subject", "revokeTickets"),
     LOCATE_SEGMENTS(
             Target.STREAM,
             AccessRule.READ_OR_APPEND,
@@ -79,6 +86,8 @@ public enum Operation {
     public enum Target {
         SERVER,
         ACCOUNT,
+        /** A {@link TicketSubject}. Its issuer takes the place of the scope. */
+        SUBJECT,
         SCOPE,
         STREAM,
         GROUP,

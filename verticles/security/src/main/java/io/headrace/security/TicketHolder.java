@@ -19,17 +19,19 @@ public final class TicketHolder implements Principal {
     private final Principal issuer;
     private final String subject;
     private final Quota quota;
+    private final long lastRevocation;
     private final List<TicketGrant> grants;
     private final long expiresMillis;
     private final BooleanSupplier isKeyCurrent;
     private final InstantSource clock;
 
-    private volatile boolean isTargetDeleted;
+    private volatile boolean hasEnded;
 
     TicketHolder(
             Principal issuer,
             String subject,
             Quota quota,
+            long lastRevocation,
             List<TicketGrant> grants,
             long expiresMillis,
             BooleanSupplier isKeyCurrent,
@@ -37,6 +39,7 @@ public final class TicketHolder implements Principal {
         this.issuer = issuer;
         this.subject = subject;
         this.quota = quota;
+        this.lastRevocation = lastRevocation;
         this.grants = grants;
         this.expiresMillis = expiresMillis;
         this.isKeyCurrent = isKeyCurrent;
@@ -61,7 +64,7 @@ public final class TicketHolder implements Principal {
 
     @Override
     public long expiresMillis() {
-        return isTargetDeleted ? 0 : expiresMillis;
+        return hasEnded ? 0 : expiresMillis;
     }
 
     /** A level cannot express keys, so this reports only the streams that the holder may read in full. */
@@ -74,7 +77,7 @@ public final class TicketHolder implements Principal {
         return isReadable ? issuer.levelOf(resource).intersect(Level.READ) : Level.NONE;
     }
 
-    /** Returns the streams and tables whose deletion the listener must report to {@link #onTargetDeleted}. */
+    /** Returns the streams and tables whose deletion the listener must report to {@link #end}. */
     public List<TicketTarget> targets() {
         return grants.stream()
                 .map(TicketGrant::target)
@@ -91,18 +94,37 @@ public final class TicketHolder implements Principal {
                 id());
     }
 
+    /** Returns the subject whose revocation the listener must report to {@link #end}. */
+    public TicketSubject ticketSubject() {
+        return new TicketSubject(id(), subject);
+    }
+
+    /** Returns whether a stored revocation of the subject came after this ticket; see {@link AccessService#issueTicket}. */
+    public boolean isRevokedBy(long revocation) {
+        return revocation > lastRevocation;
+    }
+
+    /** Returns the error for presenting this ticket after the revocation of its subject. */
+    public LoginFailedException revokedError() {
+        return new LoginFailedException(
+                LoginFailedException.Reason.CREDENTIALS, "ticket was revoked; obtain a new ticket", id());
+    }
+
     /** Makes the ticket expire. */
-    public void onTargetDeleted() {
-        isTargetDeleted = true;
+    public void end() {
+        hasEnded = true;
     }
 
     /** Maps a producer ID to one that no other subject can name, and that survives the renewal of the ticket. */
     @Override
     public String producerName(String requested) {
         String qualified = id().length() + ":" + id() + requested + ":" + subject;
+        return "_" + HexFormat.of().formatHex(sha256(qualified));
+    }
+
+    static byte[] sha256(String text) {
         try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(qualified.getBytes(StandardCharsets.UTF_8));
-            return "_" + HexFormat.of().formatHex(hash);
+            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available", e);
         }

@@ -32,6 +32,9 @@ final class TicketManager {
 
     private static final String SUBJECT_CLAIM = "for";
 
+    /** The last revocation of the subject before the ticket was issued. Absent if there was none. */
+    private static final String REVOCATION_CLAIM = "after";
+
     private static final String LOGIN_VERSION_CLAIM = "login";
     private static final String RESOURCE_CLAIM = "resource";
 
@@ -53,6 +56,7 @@ final class TicketManager {
             Principal issuer,
             String subject,
             Quota quota,
+            long lastRevocation,
             List<TicketGrant> grants,
             long expiresMillis,
             Predicate<Action> isAllowed) {
@@ -67,6 +71,7 @@ final class TicketManager {
                 .claim(LOGIN_VERSION_CLAIM, loginVersion.isEmpty() ? null : loginVersion)
                 .claim(SUBJECT_CLAIM, subject)
                 .claim(QUOTA_CLAIM, quota.equals(Quota.UNLIMITED) ? null : encode(quota))
+                .claim(REVOCATION_CLAIM, lastRevocation == 0 ? null : lastRevocation)
                 .claim(GRANTS_CLAIM, grants.stream().map(TicketManager::encode).toList())
                 .claim(END_CLAIM, end);
         TicketTarget first = grants.get(0).target();
@@ -148,6 +153,7 @@ final class TicketManager {
                 issuers.find(claims.getSubject(), claims.getStringClaim(LOGIN_VERSION_CLAIM)),
                 Objects.requireNonNullElse(claims.getStringClaim(SUBJECT_CLAIM), ""),
                 quotaOf(claims),
+                Objects.requireNonNullElse(claims.getLongClaim(REVOCATION_CLAIM), 0L),
                 grantsOf(claims),
                 claims.getLongClaim(END_CLAIM),
                 () -> keys.get().keys().stream().anyMatch(current -> Arrays.equals(current, key)),

@@ -285,7 +285,7 @@ final class AccessControlTest {
         Principal issuer = logIn(bearer(claims().build()));
         List<TicketGrant> grants =
                 List.of(new TicketGrant(new TicketTarget(false, "s", "t", ""), KeySelection.ALL, false, true));
-        Ticket ticket = access.issueTicket(issuer, "ann", Quota.UNLIMITED, grants, Long.MAX_VALUE);
+        Ticket ticket = access.issueTicket(issuer, "ann", Quota.UNLIMITED, 0, grants, Long.MAX_VALUE);
         Principal holder =
                 access.authenticateTicket(ticket.text()).toCompletableFuture().get();
         Authorizer authorizer = new Authorizer(access, denial -> {});
@@ -297,7 +297,7 @@ final class AccessControlTest {
 
         assertThat(authorizer.isAllowed(holder, Operation.APPEND_STREAM.on("s", "t")))
                 .isFalse();
-        assertThat(access.issueTicket(issuer, "ann", Quota.UNLIMITED, grants, Long.MAX_VALUE)
+        assertThat(access.issueTicket(issuer, "ann", Quota.UNLIMITED, 0, grants, Long.MAX_VALUE)
                         .expiresMillis())
                 .isZero();
     }

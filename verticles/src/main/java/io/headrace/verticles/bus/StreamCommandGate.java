@@ -13,13 +13,20 @@ public final class StreamCommandGate {
 
     /** Returns the reply to a command that the cluster's level does not support, or empty if the command can be sent. */
     public static Optional<StreamReply> check(StreamCommand command, Supplier<FeatureLevel> level) {
+        if (command instanceof StreamCommand.ListDeletions) {
+            return require(FeatureLevel.ISOLATION, level, "recent deletions");
+        }
         boolean usesScopeSettings = command instanceof StreamCommand.ConfigureScope
                 || command instanceof StreamCommand.DescribeScope
                 || command instanceof StreamCommand.CreateStreamOnAppend;
-        return usesScopeSettings && !level.get().supports(FeatureLevel.MANY_STREAMS)
-                ? Optional.of(new StreamReply.Failed(
+        return usesScopeSettings ? require(FeatureLevel.MANY_STREAMS, level, "scope settings") : Optional.empty();
+    }
+
+    private static Optional<StreamReply> require(FeatureLevel required, Supplier<FeatureLevel> level, String feature) {
+        return level.get().supports(required)
+                ? Optional.empty()
+                : Optional.of(new StreamReply.Failed(
                         StreamReply.Code.FAILED_PRECONDITION,
-                        "scope settings are not available while the cluster uses older formats; complete its upgrade"))
-                : Optional.empty();
+                        feature + " are not available while the cluster uses older formats; complete its upgrade"));
     }
 }

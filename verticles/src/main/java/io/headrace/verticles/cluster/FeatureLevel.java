@@ -28,8 +28,11 @@ public record FeatureLevel(int number) {
     /** The node reads idle streams and small segment data from rows, and checkpoints that consist of one object. */
     public static final FeatureLevel MANY_STREAMS = new FeatureLevel(6);
 
+    /** The node lists recent deletions, and rejects the tickets of revoked subjects. */
+    public static final FeatureLevel ISOLATION = new FeatureLevel(7);
+
     /** The highest level that this version understands. */
-    public static final FeatureLevel LATEST = MANY_STREAMS;
+    public static final FeatureLevel LATEST = ISOLATION;
 
     /** Returns whether this level includes the formats of {@code required}. */
     public boolean supports(FeatureLevel required) {

@@ -52,9 +52,9 @@ public final class AdminApi {
         new TransactionRoutes(partitions).mount(this, router);
         new LoginRoutes(router.auth()).mount(this, router);
         new AccountRoutes().mount(this, router);
-        TicketTargetMonitor targets = new TicketTargetMonitor(vertx, partitions);
+        TicketTargetMonitor targets = new TicketTargetMonitor(vertx.getOrCreateContext(), partitions);
         router.auth().enableTickets(targets);
-        new TicketRoutes(targets).mount(this, router);
+        new TicketRoutes(targets, router.auth().logouts()).mount(this, router);
         router.rejectUnsupportedMethods("/v1/");
     }
 

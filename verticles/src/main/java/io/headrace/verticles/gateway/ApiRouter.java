@@ -155,7 +155,7 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     private static void checkParameters(HttpMethod method, String path, Operation operation) {
         List<String> required =
                 switch (operation.target()) {
-                    case SERVER, ACCOUNT -> List.of();
+                    case SERVER, ACCOUNT, SUBJECT -> List.of();
                     case SCOPE -> List.of(":scope");
                     case STREAM, GROUP, TABLE -> List.of(":scope", ":" + nameParameter(operation));
                 };
@@ -174,7 +174,7 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
 
     private static String nameParameter(Operation operation) {
         return switch (operation.target()) {
-            case SERVER, SCOPE -> "";
+            case SERVER, SUBJECT, SCOPE -> "";
             case ACCOUNT -> "user";
             case STREAM -> "stream";
             case GROUP -> "group";

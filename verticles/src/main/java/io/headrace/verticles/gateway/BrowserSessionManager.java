@@ -14,7 +14,6 @@ import io.vertx.core.http.Cookie;
 import io.vertx.core.http.CookieSameSite;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Manages browser sessions, whose cookies hold a {@link SessionToken} that every node can verify. Thread-safe, so
  * that a logout applies to all event loops at once. Futures complete on the caller's event loop.
  *
- * <p>Each session is checked against the {@link LogoutStore} at most once per second. While the store is unavailable,
+ * <p>Requests check their session against the {@link LogoutStore} at most once per second. While the store is unavailable,
  * this node accepts only sessions that it has started or checked before, so that the console can show the outage.
  */
 final class BrowserSessionManager {
@@ -44,7 +43,7 @@ final class BrowserSessionManager {
 
     private record SessionCookie(String name, String value, SessionToken token) {}
 
-    private static final class SessionState {
+    static final class SessionState {
         volatile boolean verified;
         volatile boolean loggedOut;
         long checkedNanos;
@@ -57,7 +56,11 @@ final class BrowserSessionManager {
     }
 
     /** A user whose permissions end with the session. */
-    private record SessionUser(SessionToken token, SessionState state) implements Principal {
+    record SessionUser(SessionToken token, SessionState state) implements Principal {
+        void onLoggedOut() {
+            state.loggedOut = true;
+        }
+
         @Override
         public String id() {
             return token.principal().id();
@@ -82,8 +85,7 @@ final class BrowserSessionManager {
     private final Vertx vertx;
     private final AccessService access;
     private final LogoutStore logouts;
-    private final Map<String, Integer> loginCounts = new HashMap<>();
-    private long loginCountsHour;
+    private final HourlyLimiter logins = new HourlyLimiter(MAX_LOGINS_PER_HOUR);
 
     /** Least recently used first. An evicted session must be checked again before it is accepted. */
     private final Map<UUID, SessionState> states = new LinkedHashMap<>(16, 0.75f, true) {
@@ -108,7 +110,7 @@ final class BrowserSessionManager {
      */
     void begin(HttpServerRequest request, Principal user) {
         long now = access.clock().millis();
-        if (countLogin(user, TimeUnit.MILLISECONDS.toHours(now)) > MAX_LOGINS_PER_HOUR) {
+        if (!logins.tryAcquire(user, now)) {
             throw new ProblemException(
                     429, "more than " + MAX_LOGINS_PER_HOUR + " logins in one hour; reuse the session cookie");
         }
@@ -118,21 +120,6 @@ final class BrowserSessionManager {
         // Browsers share cookies across the ports of a host, where unrelated servers must not overwrite each other's.
         request.response()
                 .addCookie(cookie(COOKIE_PREFIX + request.localAddress().port(), token.text()));
-    }
-
-    private synchronized int countLogin(Principal user, long hour) {
-        if (hour != loginCountsHour) {
-            loginCountsHour = hour;
-            loginCounts.clear();
-        }
-        return loginCounts.merge(user.id(), 1, Integer::sum);
-    }
-
-    /** Looks for a logout on another node, if the principal of a long-lived request comes from a session. */
-    void recheck(Principal principal) {
-        if (principal instanceof SessionUser user) {
-            var unused = check(user.token(), user.state());
-        }
     }
 
     private Future<Void> onCallerLoop(Future<Void> shared) {
@@ -167,9 +154,9 @@ final class BrowserSessionManager {
         long now = System.nanoTime();
         Future<Void> check = state.check;
         if (check == null || (check.isComplete() && now - state.checkedNanos >= CHECK_INTERVAL_NANOS)) {
-            Future<Void> lookup = Future.fromCompletionStage(logouts.contains(token.id()), vertx.getOrCreateContext())
-                    .onSuccess(found -> {
-                        if (found) {
+            Future<Void> lookup = Future.fromCompletionStage(logouts.get(token.id()), vertx.getOrCreateContext())
+                    .onSuccess(end -> {
+                        if (end != 0) {
                             state.loggedOut = true;
                         }
                         state.verified = true;

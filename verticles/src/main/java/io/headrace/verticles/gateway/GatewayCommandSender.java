@@ -63,6 +63,16 @@ final class GatewayCommandSender {
         return promise.future().map(reply -> checkReply(reply, StreamReply.NamePage.class));
     }
 
+    int partitionOf(String scope) {
+        return streams.indexOf(scope);
+    }
+
+    Future<StreamReply.Deletions> listDeletions(int partition, StreamCommand.ListDeletions command) {
+        Promise<StreamReply> promise = Promise.promise();
+        streams.submit(partition, command, replyTo(promise));
+        return promise.future().map(reply -> checkReply(reply, StreamReply.Deletions.class));
+    }
+
     private ReplyTo<StreamReply> replyTo(Promise<StreamReply> promise) {
         var context = vertx.getOrCreateContext();
         return new ReplyTo<>() {

@@ -17,12 +17,15 @@ public final class GatewaySecurity {
     final Authorizer authorizer;
     final QuotaManager quotas;
     final BrowserSessionManager sessions;
+    final LogoutStore logouts;
+    final HourlyLimiter revocations = new HourlyLimiter(LogoutMonitor.MAX_REVOCATIONS_PER_HOUR);
 
     /** @param vertx the Vert.x instance that runs the gateway */
     public GatewaySecurity(Vertx vertx, AccessService access, LogoutStore logouts) {
         this.access = access;
         this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.quotas = new QuotaManager(access);
+        this.logouts = logouts;
         this.sessions = new BrowserSessionManager(vertx, access, logouts);
     }
 }

@@ -39,14 +39,11 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +60,6 @@ public final class HttpAuthHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HttpAuthHandler.class);
     private static final String BEARER = "Bearer ";
     private static final String EVENT_STREAM = "text/event-stream";
-    private static final int REVOCATION_CHECK_MILLIS = 1_000;
     private static final int QUOTA_REFILL_MILLIS = 100;
     private static final String FORBIDDEN = "permission denied";
     private static final String PRINCIPAL = HttpAuthHandler.class.getName();
@@ -71,32 +67,33 @@ public final class HttpAuthHandler {
     private static final String ACTION = HttpAuthHandler.class.getName() + ".action";
     private static final String ORIGIN = HttpAuthHandler.class.getName() + ".origin";
 
-    /** A long-lived operation that must end when its permission is revoked. */
-    private record PermissionWatch(Supplier<Principal> principal, Predicate<Principal> isAllowed, Runnable onRevoked) {}
-
     private final AccessService access;
     private final Authorizer authorizer;
     private final QuotaManager quotas;
     private final BrowserSessionManager sessions;
-    private final Set<PermissionWatch> watches = new HashSet<>();
+    private final PermissionWatcher watcher;
+    private final LogoutMonitor logouts;
     private final LogLimiter log;
     private @Nullable AppendStreamCreator streamCreator;
     private @Nullable TicketTargetMonitor ticketTargets;
 
-    private HttpAuthHandler(GatewaySecurity security) {
+    private HttpAuthHandler(Context loop, GatewaySecurity security) {
         this.sessions = security.sessions;
         this.access = security.access;
         this.authorizer = security.authorizer;
         this.quotas = security.quotas;
         this.log = security.log;
+        this.logouts = new LogoutMonitor(loop, security);
+        this.watcher = new PermissionWatcher(access);
+        watcher.addMonitor(logouts);
     }
 
     /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
     static HttpAuthHandler mount(Router router, Vertx vertx, GatewaySecurity security) {
-        HttpAuthHandler auth = new HttpAuthHandler(security);
+        HttpAuthHandler auth = new HttpAuthHandler(vertx.getOrCreateContext(), security);
         if (auth.isEnabled()) {
             router.route().handler(auth::handle);
-            vertx.setPeriodic(REVOCATION_CHECK_MILLIS, timer -> auth.checkRevocations());
+            vertx.setPeriodic(PermissionWatcher.TICK_MILLIS, timer -> auth.watcher.tick());
             vertx.setPeriodic(QUOTA_REFILL_MILLIS, timer -> auth.quotas.refill());
         }
         return auth;
@@ -204,6 +201,16 @@ public final class HttpAuthHandler {
 
     void enableTickets(TicketTargetMonitor targets) {
         ticketTargets = targets;
+        watcher.addMonitor(targets);
+    }
+
+    LogoutMonitor logouts() {
+        return logouts;
+    }
+
+    /** Lets callers revoke tickets only while a condition holds, because version 0.4.0 would still accept them. */
+    public void setRevocationCondition(BooleanSupplier condition) {
+        logouts.setRevocationCondition(condition);
     }
 
     /** Lets publishers create streams in the scopes that allow it. */
@@ -458,10 +465,12 @@ public final class HttpAuthHandler {
 
     private CompletionStage<Principal> authenticateTicket(String ticket) {
         TicketTargetMonitor targets = ticketTargets;
-        // The signature is verified on this thread, so the monitor is called on the event loop.
+        // The signature is verified on this thread, so the monitors are called on the event loop.
         return access.authenticateTicket(ticket)
                 .thenCompose(principal -> targets != null && principal instanceof TicketHolder holder
-                        ? targets.verify(holder).toCompletionStage()
+                        ? Future.all(logouts.verify(holder), targets.verify(holder))
+                                .map(principal)
+                                .toCompletionStage()
                         : access.authenticate(null));
     }
 
@@ -508,9 +517,8 @@ public final class HttpAuthHandler {
         if (action.operation().requiresPermission()) {
             // A streaming response gets no allowance for clock skew, and a graceful close would wait for a slow reader.
             Runnable cancelWatch = watch(
-                    () -> principal,
-                    current ->
-                            isAllowed(current, action) && !(context.response().headWritten() && isExpired(current)),
+                    principal,
+                    () -> isAllowed(principal, action) && !(context.response().headWritten() && isExpired(principal)),
                     () -> Channels.abort(Channels.of(context.request().connection())));
             context.addEndHandler(done -> cancelWatch.run());
         }
@@ -581,30 +589,12 @@ public final class HttpAuthHandler {
     }
 
     /**
-     * Tests the current principal every second, and runs {@code onRevoked} once when the test fails.
+     * Evaluates {@code isAllowed} whenever the principal may have lost a permission or has expired, and runs
+     * {@code onRevoked} once when it is false.
      *
      * @return a callback that cancels the watch; run it when the operation ends normally
      */
-    public Runnable watch(Supplier<Principal> principal, Predicate<Principal> isAllowed, Runnable onRevoked) {
-        if (!isEnabled()) {
-            return () -> {};
-        }
-        PermissionWatch entry = new PermissionWatch(principal, isAllowed, onRevoked);
-        watches.add(entry);
-        return () -> watches.remove(entry);
-    }
-
-    private void checkRevocations() {
-        for (PermissionWatch entry : List.copyOf(watches)) {
-            Principal principal = entry.principal().get();
-            sessions.recheck(principal);
-            if (ticketTargets != null && principal instanceof TicketHolder holder) {
-                ticketTargets.recheck(holder);
-            }
-            if (!entry.isAllowed().test(principal)) {
-                watches.remove(entry);
-                entry.onRevoked().run();
-            }
-        }
+    public Runnable watch(Principal principal, BooleanSupplier isAllowed, Runnable onRevoked) {
+        return isEnabled() ? watcher.watch(principal, isAllowed, onRevoked) : () -> {};
     }
 }

@@ -6,11 +6,14 @@ import io.headrace.formats.JsonBody;
 import io.headrace.formats.KeyFilter;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
+import io.headrace.security.Action;
 import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
+import io.headrace.security.Principal;
 import io.headrace.security.Quota;
 import io.headrace.security.Ticket;
 import io.headrace.security.TicketGrant;
+import io.headrace.security.TicketSubject;
 import io.headrace.security.TicketTarget;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Future;
@@ -21,11 +24,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Issues the tickets that a backend passes to its web pages. */
+/** Issues and revokes the tickets that a backend passes to its web pages. */
 final class TicketRoutes {
     private static final String LIFETIME = "lifetime";
     private static final String SUBJECT = "subject";
     private static final String QUOTA = "quota";
+    private static final String ISSUER = "issuer";
     private static final String GRANTS = "grants";
     private static final String STREAM = "stream";
     private static final String TABLE = "table";
@@ -36,17 +40,21 @@ final class TicketRoutes {
             Set.of(STREAM, TABLE, ALLOW, "key", "keyBase64", "keyPrefix", "keyPrefixBase64");
 
     private static final long DEFAULT_LIFETIME_SECONDS = 300;
-    private static final long MAX_LIFETIME_SECONDS = 3_600;
+    static final long MAX_LIFETIME_SECONDS = 3_600;
+    private static final long MAX_BLOCK_SECONDS = 86_400;
     private static final int MAX_GRANTS = 32;
 
     private final TicketTargetMonitor targets;
+    private final LogoutMonitor logouts;
 
-    TicketRoutes(TicketTargetMonitor targets) {
+    TicketRoutes(TicketTargetMonitor targets, LogoutMonitor logouts) {
         this.targets = targets;
+        this.logouts = logouts;
     }
 
     void mount(AdminApi api, ApiRouter router) {
         api.route(router, HttpMethod.POST, "/v1/tickets", Operation.ISSUE_TICKET, this::issue);
+        api.route(router, HttpMethod.DELETE, "/v1/tickets", Operation.REVOKE_OWN_TICKETS, this::revoke);
         api.route(
                 router,
                 HttpMethod.POST,
@@ -71,15 +79,48 @@ final class TicketRoutes {
             throw body.badField(SUBJECT, "is required to write to a stream; pass the ID of the ticket's user");
         }
         grants.forEach(grant -> authorize(context, grant));
-        return Future.all(grants.stream().map(this::bind).toList())
-                .map(bound -> sign(context, subject, quota, bound.list(), seconds));
+        TicketSubject holder =
+                new TicketSubject(HttpAuthHandler.principalOf(context).id(), subject);
+        return Future.all(grants.stream().map(this::bind).toList()).compose(bound -> logouts.admit(holder)
+                .map(revocation -> sign(context, subject, quota, revocation, bound.list(), seconds)));
     }
 
     private Future<ApiResponse> issueForStream(RoutingContext context) {
         TicketGrant grant = TicketGrant.readStream(AdminApi.scope(context), context.pathParam(STREAM));
         authorize(context, grant);
         long seconds = lifetime(AdminApi.body(context).allowOnly(Set.of(LIFETIME)));
-        return bind(grant).map(bound -> sign(context, "", Quota.UNLIMITED, List.of(bound), seconds));
+        return bind(grant).map(bound -> sign(context, "", Quota.UNLIMITED, 0, List.of(bound), seconds));
+    }
+
+    private Future<ApiResponse> revoke(RoutingContext context) {
+        AccessService access = HttpAuthHandler.access(context);
+        if (access == AccessService.OPEN) {
+            throw ProblemException.badRequest(
+                    "cannot revoke tickets because security is disabled; start the server with --security on");
+        }
+        Principal caller = HttpAuthHandler.principalOf(context);
+        String issuer = QueryParameters.get(context, ISSUER, caller.id());
+        String subject = AdminApi.parameter(context, SUBJECT);
+        boolean isOwn = issuer.equals(caller.id());
+        Action action = (isOwn ? Operation.REVOKE_OWN_TICKETS : Operation.REVOKE_TICKETS).on(issuer, subject);
+        HttpAuthHandler.require(context, action);
+        if (subject.isEmpty()) {
+            throw ProblemException.badField(SUBJECT, "is required; pass the ID of the tickets' user");
+        }
+        if (!isOwn && !isPossibleIssuer(access, issuer)) {
+            throw ProblemException.badField(
+                    ISSUER, "must be user:NAME of an existing account, or token:NAME, got \"" + issuer + "\"");
+        }
+        long blockMillis = TimeUnit.SECONDS.toMillis(QueryParameters.positive(context, "block", MAX_BLOCK_SECONDS, 0));
+        return HttpAuthHandler.auditChange(
+                        context, action, logouts.revoke(caller, new TicketSubject(issuer, subject), blockMillis))
+                .map(ApiResponse.ok(JsonObject.of(ISSUER, issuer, SUBJECT, subject)));
+    }
+
+    /** A mistyped issuer must not look like a successful revocation. */
+    private static boolean isPossibleIssuer(AccessService access, String id) {
+        return id.startsWith("token:")
+                || (id.startsWith("user:") && access.accounts().containsKey(id.substring("user:".length())));
     }
 
     private static long lifetime(JsonBody body) {
@@ -144,12 +185,18 @@ final class TicketRoutes {
     }
 
     private static ApiResponse sign(
-            RoutingContext context, String subject, Quota quota, List<TicketGrant> grants, long seconds) {
+            RoutingContext context,
+            String subject,
+            Quota quota,
+            long lastRevocation,
+            List<TicketGrant> grants,
+            long seconds) {
         AccessService access = HttpAuthHandler.access(context);
         Ticket ticket = access.issueTicket(
                 HttpAuthHandler.principalOf(context),
                 subject,
                 quota,
+                lastRevocation,
                 grants,
                 access.clock().millis() + TimeUnit.SECONDS.toMillis(seconds));
         if (ticket.text().length() > Ticket.MAX_LENGTH) {

@@ -9,33 +9,27 @@ import io.headrace.security.LoginFailedException;
 import io.headrace.security.Principal;
 import io.headrace.security.TicketHolder;
 import io.headrace.security.TicketTarget;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** Ends tickets whose streams or tables have been deleted. Confined to the event loop of one gateway instance. */
-final class TicketTargetMonitor {
-    /** Repeated lookups are spread over this time, so that many streams do not cause a burst. */
-    private static final int SPREAD_MILLIS = 2_000;
-
-    /** Shorter than the time that a WebSocket has to authenticate, so that its peer is told to retry. */
-    private static final int LOOKUP_TIMEOUT_SECONDS = 5;
+final class TicketTargetMonitor implements PermissionWatcher.Monitor {
+    private static final int TICKS_PER_LISTING = 2;
 
     /** @param hasKeys false for a stream of values */
     record Description(String id, boolean hasKeys) {}
 
-    private final Vertx vertx;
+    private final Context loop;
     private final GatewayCommandSender partitions;
+    private final Map<Integer, PartitionTargets> byPartition = new HashMap<>();
+    private long ticks;
 
-    /** The holders that share the scheduled or running lookup of a target. */
-    private final Map<TicketTarget, Set<TicketHolder>> waiting = new HashMap<>();
-
-    TicketTargetMonitor(Vertx vertx, GatewayCommandSender partitions) {
-        this.vertx = vertx;
+    TicketTargetMonitor(Context loop, GatewayCommandSender partitions) {
+        this.loop = loop;
         this.partitions = partitions;
     }
 
@@ -63,50 +57,107 @@ final class TicketTargetMonitor {
                         stream.configuration().storesRecords()));
     }
 
-    private static boolean isMissing(Throwable cause) {
-        return cause instanceof ProblemException problem && problem.status() == 404;
+    private static boolean hasStatus(Throwable cause, int status) {
+        return cause instanceof ProblemException problem && problem.status() == status;
     }
 
-    private Future<Boolean> exists(TicketTarget target) {
-        return describe(target)
-                .timeout(LOOKUP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .map(found -> found.id.equals(target.id()))
-                .recover(cause -> isMissing(cause)
-                        ? Future.succeededFuture(false)
-                        : Future.failedFuture(new ProblemException(
-                                503, "cannot verify the ticket while " + target + " is unavailable; retry later")));
+    /** Returns the ID of what has the target's name now, or an empty string if nothing has. */
+    private Future<String> currentId(TicketTarget target) {
+        return onLoop(describe(target))
+                .map(Description::id)
+                .recover(cause -> hasStatus(cause, 404) ? Future.succeededFuture("") : Future.failedFuture(cause));
+    }
+
+    /** Without a context, a future would report its timeout on another thread. */
+    private <T> Future<T> onLoop(Future<T> future) {
+        return Future.fromCompletionStage(future.toCompletionStage(), loop);
+    }
+
+    private SharedLookups<TicketTarget, String> idsOf(TicketTarget target) {
+        return byPartition.computeIfAbsent(partitions.partitionOf(target.scope()), PartitionTargets::new).ids;
     }
 
     /** Checks a ticket that has just been presented. Fails with {@link LoginFailedException} if it has ended. */
-    Future<Principal> verify(TicketHolder holder) {
-        return Future.all(holder.targets().stream()
-                        .map(target -> verify(holder, target))
-                        .toList())
-                .map(verified -> holder);
+    Future<?> verify(TicketHolder holder) {
+        return Future.all(
+                holder.targets().stream().map(target -> verify(holder, target)).toList());
     }
 
     private Future<Void> verify(TicketHolder holder, TicketTarget target) {
-        return exists(target)
-                .compose(
-                        exists -> exists ? Future.succeededFuture() : Future.failedFuture(holder.deletedError(target)));
+        return idsOf(target)
+                .get(target.withId(""))
+                .recover(cause -> Future.failedFuture(new ProblemException(
+                        503, "cannot verify the ticket while " + target + " is unavailable; retry later")))
+                .compose(id -> id.equals(target.id())
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(holder.deletedError(target)));
     }
 
-    /** Checks a ticket in use again soon. It stays valid while a lookup fails, so that a failover disconnects nobody. */
-    void recheck(TicketHolder holder) {
-        for (TicketTarget target : holder.targets()) {
-            waiting.computeIfAbsent(target, this::schedule).add(holder);
+    /** A ticket in use stays valid while a partition is unavailable, so that a failover disconnects nobody. */
+    @Override
+    public List<Runnable> watch(Principal principal, Runnable onEnded) {
+        return principal instanceof TicketHolder holder
+                ? holder.targets().stream()
+                        .map(target -> watch(holder, target, onEnded))
+                        .toList()
+                : List.of();
+    }
+
+    private Runnable watch(TicketHolder holder, TicketTarget target, Runnable onEnded) {
+        return idsOf(target).watch(target.withId(""), id -> {
+            if (!id.equals(target.id())) {
+                holder.end();
+                onEnded.run();
+            }
+        });
+    }
+
+    @Override
+    public void tick() {
+        if (ticks++ % TICKS_PER_LISTING == 0) {
+            byPartition.values().forEach(PartitionTargets::listDeletions);
         }
     }
 
-    private Set<TicketHolder> schedule(TicketTarget target) {
-        Set<TicketHolder> holders = new HashSet<>();
-        vertx.setTimer(1L + Math.floorMod(target.hashCode(), SPREAD_MILLIS), timer -> exists(target)
-                .onComplete(found -> {
-                    waiting.remove(target);
-                    if (found.succeeded() && !found.result()) {
-                        holders.forEach(TicketHolder::onTargetDeleted);
-                    }
-                }));
-        return holders;
+    private final class PartitionTargets {
+        private final int partition;
+        private final SharedLookups<TicketTarget, String> ids =
+                new SharedLookups<>(TicketTargetMonitor.this::currentId);
+        private StreamCommand.ListDeletions next = new StreamCommand.ListDeletions(0, 0);
+        private boolean isListing;
+
+        PartitionTargets(int partition) {
+            this.partition = partition;
+        }
+
+        void listDeletions() {
+            if (isListing || !ids.hasWatchers()) {
+                return;
+            }
+            isListing = true;
+            onLoop(partitions.listDeletions(partition, next))
+                    .timeout(SharedLookups.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .onComplete(listed -> {
+                        isListing = false;
+                        if (listed.succeeded()) {
+                            invalidate(listed.result());
+                        } else if (hasStatus(listed.cause(), 412)) {
+                            // The owner may be an older node, which keeps no list.
+                            ids.invalidateAll();
+                        }
+                        ids.refresh();
+                    });
+        }
+
+        private void invalidate(StreamReply.Deletions deletions) {
+            next = new StreamCommand.ListDeletions(deletions.owner(), deletions.count());
+            if (!deletions.complete()) {
+                ids.invalidateAll();
+            }
+            for (StreamName name : deletions.names()) {
+                ids.invalidate(new TicketTarget(false, name.scope(), name.stream(), ""));
+                ids.invalidate(new TicketTarget(true, name.scope(), name.stream(), ""));
+            }
+        }
     }
 }

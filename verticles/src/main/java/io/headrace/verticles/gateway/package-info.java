@@ -16,6 +16,24 @@
  *
  * <p>A request passes through {@link CorsPolicy}, authentication, authorization and its route, in that order. URLs can
  * contain tickets, so log only their paths.
+ *
+ * <h2>Ending credentials</h2>
+ *
+ * <p>A presented ticket is checked against the current state of its subject and targets, and is refused if that is
+ * unavailable. Concurrent requests share these reads ({@link SharedLookups}). A request that lasts is checked once more
+ * when {@link PermissionWatcher} starts to watch it, which closes the gap between the two. After that it costs nothing
+ * until one of these happens:
+ *
+ * <ul>
+ *   <li><b>It expires.</b> Watches are sorted by expiry.
+ *   <li><b>A security file changes.</b> All watches are tested, in memory.
+ *   <li><b>Its session is logged out or its subject revoked.</b> Each node watches the {@link LogoutStore}. Every
+ *       revocation raises the subject's entry, and a ticket carries the value that it was issued under, so their order does
+ *       not depend on clocks.
+ *   <li><b>A target is deleted.</b> {@link TicketTargetMonitor} asks each partition with watched targets for its recent
+ *       deletions, and looks up only those. If the list is incomplete, as after a failover or in a rolling upgrade, it
+ *       looks up all of that partition's targets.
+ * </ul>
  */
 @NullMarked
 package io.headrace.verticles.gateway;

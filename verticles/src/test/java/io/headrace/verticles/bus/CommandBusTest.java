@@ -243,6 +243,11 @@ final class CommandBusTest {
 
         assertThat(outcome.result.getNow("")).contains("FAILED_PRECONDITION");
         assertThat(bus.sent()).isZero();
+        StreamCommand deletions = new StreamCommand.ListDeletions(0, 0);
+        assertThat(StreamCommandGate.check(deletions, () -> FeatureLevel.MANY_STREAMS))
+                .isPresent();
+        assertThat(StreamCommandGate.check(deletions, () -> FeatureLevel.ISOLATION))
+                .isEmpty();
         assertThat(StreamCommandGate.check(describe, () -> FeatureLevel.MANY_STREAMS))
                 .isEmpty();
     }

@@ -30,7 +30,7 @@ final class ClusterFormatsTest {
     void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
                 + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
-                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true,\"level\":6}";
+                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true,\"level\":7}";
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);

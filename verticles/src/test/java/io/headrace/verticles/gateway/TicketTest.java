@@ -58,7 +58,8 @@ final class TicketTest {
 
     private String ticket(String stream) {
         return access.control
-                .issueTicket(admin, "", Quota.UNLIMITED, List.of(TicketGrant.readStream("s", stream)), Long.MAX_VALUE)
+                .issueTicket(
+                        admin, "", Quota.UNLIMITED, 0, List.of(TicketGrant.readStream("s", stream)), Long.MAX_VALUE)
                 .text();
     }
 
@@ -87,7 +88,7 @@ final class TicketTest {
 
     private Principal holder(TicketGrant grant) {
         String ticket = access.control
-                .issueTicket(admin, "ann", Quota.UNLIMITED, List.of(grant), Long.MAX_VALUE)
+                .issueTicket(admin, "ann", Quota.UNLIMITED, 0, List.of(grant), Long.MAX_VALUE)
                 .text();
         return access.control.authenticateTicket(ticket).toCompletableFuture().join();
     }
@@ -134,7 +135,7 @@ final class TicketTest {
     void exchangesOnlyWholeStreamTicketsWithVersion030() throws Exception {
         TicketGrant limited = new TicketGrant(STREAM, KeySelection.key(bytes("ann")), true, false);
         assertThat(claimsOf(access.control
-                                .issueTicket(admin, "", Quota.UNLIMITED, List.of(limited), Long.MAX_VALUE)
+                                .issueTicket(admin, "", Quota.UNLIMITED, 0, List.of(limited), Long.MAX_VALUE)
                                 .text())
                         .getAudience())
                 .doesNotContain("ticket");
@@ -194,6 +195,7 @@ final class TicketTest {
                         admin,
                         "",
                         Quota.UNLIMITED,
+                        0,
                         List.of(TicketGrant.readStream("s", "t")),
                         access.control.clock().millis() + lifetime.toMillis())
                 .text();

@@ -125,6 +125,21 @@ public sealed interface StreamCommand {
      */
     record GetMirror(StreamName stream) implements OfStream {}
 
+    /**
+     * Lists the streams and tables that this partition has deleted since an earlier reply. Reply:
+     * {@link StreamReply.Deletions}, which may come from a fenced owner.
+     *
+     * @param owner from the previous reply, or 0 if there is none
+     * @param count from the previous reply
+     */
+    record ListDeletions(long owner, long count) implements StreamCommand {
+        /** Returns an empty string: the caller selects the partition. */
+        @Override
+        public String scope() {
+            return "";
+        }
+    }
+
     /** Checks whether a stream exists. Reply: {@link StreamReply.Exists}. */
     record CheckStreamExists(StreamName stream) implements OfStream {}
 

@@ -367,6 +367,13 @@ public sealed interface StreamReply {
      */
     record ReaderGroupNames(List<String> names) implements StreamReply {}
 
+    /**
+     * The recently deleted streams and tables of a partition. Pass {@code owner} and {@code count} to the next request.
+     *
+     * @param complete false if others may have been deleted too, because the partition has moved or the caller fell behind
+     */
+    record Deletions(long owner, long count, boolean complete, List<StreamName> names) implements StreamReply {}
+
     enum UpdateReaderGroupStatus {
         SUCCESS,
         FAILURE,

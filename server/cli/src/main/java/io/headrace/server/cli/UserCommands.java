@@ -7,13 +7,17 @@ import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
 import io.headrace.server.cli.session.CommonOptions;
 import io.headrace.server.cli.session.Identity;
+import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.settings.IoErrorMessages;
 import io.headrace.server.settings.Settings;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -179,6 +183,33 @@ final class UserCommands {
                 .printResult(
                         new OutputRow().with("user", user).with("resource", resource),
                         "revoked permission on " + resource + " from " + user);
+    }
+
+    @Command(
+            name = "revoke-tickets",
+            description =
+                    "Ends the tickets of one subject on all nodes of a running server, and closes its connections.")
+    static void revokeTickets(
+            @Mixin ServerOptions server,
+            @Parameters(paramLabel = "ISSUER", description = "The issuer of the tickets: user:NAME or token:NAME.")
+                    String issuer,
+            @Parameters(paramLabel = "SUBJECT", description = "The subject that the issuer gave to the tickets.")
+                    String subject,
+            @Option(
+                            names = "--block",
+                            paramLabel = "TIME",
+                            description = "Also refuses new tickets for the subject for this long, at most 24h.")
+                    @Nullable
+                    Duration block)
+            throws InterruptedException {
+        server.http()
+                .delete("/v1/tickets?issuer=" + URLEncoder.encode(issuer, StandardCharsets.UTF_8) + "&subject="
+                        + URLEncoder.encode(subject, StandardCharsets.UTF_8)
+                        + (block == null ? "" : "&block=" + block.toSeconds()));
+        server.printer()
+                .printResult(
+                        new OutputRow().with("issuer", issuer).with("subject", subject),
+                        "revoked the tickets that " + issuer + " issued to " + subject);
     }
 
     @Command(

@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps the messages of one WebSocket to actions and has them authorized. The connection is closed when a permission
@@ -45,6 +46,9 @@ public final class SocketAccessFilter {
     private volatile StreamCreator creator;
     private Runnable cancelWatch = () -> {};
 
+    /** Null unless the connection is being watched. */
+    private @Nullable Consumer<SocketCloseReason> onAccessLost;
+
     SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin) {
         this.auth = auth;
         this.principal = principal;
@@ -57,13 +61,17 @@ public final class SocketAccessFilter {
         return creator;
     }
 
-    /** @param onAccessLost called at most once, within a second of a revocation or expiry */
-    void watch(Consumer<SocketCloseReason> onAccessLost) {
+    /** @param listener called at most once, within seconds of a revocation or expiry */
+    void watch(Consumer<SocketCloseReason> listener) {
+        onAccessLost = listener;
+        cancelWatch.run();
         cancelWatch = auth.watch(
-                () -> principal,
-                current -> !auth.isExpired(current)
-                        && usedActions.stream().allMatch(action -> auth.isAllowed(current, action)),
-                () -> onAccessLost.accept(isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED));
+                principal,
+                () -> !isExpired() && usedActions.stream().allMatch(action -> auth.isAllowed(principal, action)),
+                () -> {
+                    onAccessLost = null;
+                    listener.accept(isExpired() ? SocketCloseReason.EXPIRED : SocketCloseReason.REVOKED);
+                });
     }
 
     boolean isExpired() {
@@ -84,6 +92,9 @@ public final class SocketAccessFilter {
             auth.admitSocket(channel, origin, next);
             principal = next;
             creator = auth.creatorFor(origin, next);
+            if (onAccessLost != null) {
+                watch(onAccessLost);
+            }
             return next;
         });
     }
@@ -185,6 +196,7 @@ public final class SocketAccessFilter {
     }
 
     void close() {
+        onAccessLost = null;
         cancelWatch.run();
     }
 }

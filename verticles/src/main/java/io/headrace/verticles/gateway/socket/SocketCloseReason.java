@@ -24,7 +24,8 @@ record SocketCloseReason(int code, String text) {
     static final SocketCloseReason UNAUTHENTICATED =
             new SocketCloseReason(4401, "authentication is required; send an authenticate message first");
     static final SocketCloseReason EXPIRED = new SocketCloseReason(
-            4401, "credentials have expired, or a ticket's stream or table was deleted; reconnect with a new token");
+            4401,
+            "credentials have expired, or a ticket was revoked or its stream or table deleted; reconnect with a new token");
 
     static SocketCloseReason unsupportedData(String text) {
         return new SocketCloseReason(1003, text);

@@ -39,7 +39,7 @@ public final class CliHttpClient {
      * @throws CommandException if the request fails or the response is unexpected
      */
     public JsonObject get(String path) {
-        return exchange(path, null).body();
+        return exchange("GET", path, null).body();
     }
 
     /**
@@ -49,21 +49,30 @@ public final class CliHttpClient {
      * @throws CommandException if the final status is not 200
      */
     public JsonObject call(String path, @Nullable JsonObject body) throws InterruptedException {
+        return call(body == null ? "GET" : "POST", path, body);
+    }
+
+    /** Like {@link #call(String, JsonObject)}, with the method {@code DELETE}. */
+    public JsonObject delete(String path) throws InterruptedException {
+        return call("DELETE", path, null);
+    }
+
+    private JsonObject call(String method, String path, @Nullable JsonObject body) throws InterruptedException {
         long start = System.nanoTime();
-        Response response = exchange(path, body);
+        Response response = exchange(method, path, body);
         while (response.status() != OK) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) >= timeoutMillis) {
                 throw CommandException.failed(response.body().getString("detail", "the server is unavailable"));
             }
             TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-            response = exchange(path, body);
+            response = exchange(method, path, body);
         }
         return response.body();
     }
 
     private record Response(int status, JsonObject body) {}
 
-    private Response exchange(String path, @Nullable JsonObject body) {
+    private Response exchange(String method, String path, @Nullable JsonObject body) {
         try {
             HttpURLConnection connection =
                     (HttpURLConnection) server.resolve(path).toURL().openConnection();
@@ -74,6 +83,7 @@ public final class CliHttpClient {
                 connection.setRequestProperty(
                         "Authorization", identity.credentials().authorization());
             }
+            connection.setRequestMethod(method);
             connection.setConnectTimeout(timeoutMillis);
             connection.setReadTimeout(timeoutMillis);
             if (body != null) {
