@@ -3,6 +3,7 @@ package io.headrace.codecs.record;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +24,14 @@ public record RecordTrailer(
     /** The maximum number of headers, which bounds the memory needed to decode a record. */
     public static final int MAX_HEADERS = 1024;
 
+    /** The prefix of the header names that Headrace acts on. Writing one requires update permission on the stream. */
+    public static final String RESERVED_PREFIX = "headrace.";
+
+    /** The size of the length, checksum and magic number that follow the metadata. */
+    public static final int FOOTER_BYTES = 3 * Integer.BYTES;
+
     private static final int MAX_NAME_BYTES = 0xffff;
     private static final int MAGIC = 0xf8485201;
-    private static final int FOOTER_BYTES = 3 * Integer.BYTES;
     private static final int MIN_METADATA_BYTES = 1 + Long.BYTES;
     private static final int TOMBSTONE = 1;
     private static final int HAS_KEY = 2;
@@ -96,6 +102,48 @@ public record RecordTrailer(
         ByteBuffer value = payload.slice(payload.position(), start - payload.position());
         RecordTrailer trailer = readMetadata(payload.slice(start, length));
         return trailer == null || (trailer.isTombstone && value.hasRemaining()) ? null : new Decoded(value, trailer);
+    }
+
+    /** Returns the metadata size that the footer before index {@code end} states, or -1 if no valid footer is there. */
+    public static int metadataLength(ByteBuf bytes, int end) {
+        if (bytes.getInt(end - Integer.BYTES) != MAGIC) {
+            return -1;
+        }
+        int length = bytes.getInt(end - FOOTER_BYTES);
+        return length < MIN_METADATA_BYTES || length > MAX_METADATA_BYTES ? -1 : length;
+    }
+
+    /**
+     * Returns whether the metadata between two indexes has a {@linkplain #RESERVED_PREFIX reserved} header. Allocates
+     * nothing. It can also return true for metadata that {@link #decode} would reject.
+     */
+    public static boolean hasReservedHeader(ByteBuf bytes, int from, int to) {
+        long index = from + (long) MIN_METADATA_BYTES;
+        if ((bytes.getByte(from) & HAS_KEY) != 0) {
+            index = skipField(bytes, index, to);
+        }
+        while (index + Short.BYTES + RESERVED_PREFIX.length() <= to) {
+            int nameBytes = bytes.getUnsignedShort((int) index);
+            index += Short.BYTES;
+            if (nameBytes >= RESERVED_PREFIX.length() && startsWithReservedPrefix(bytes, (int) index)) {
+                return true;
+            }
+            index = skipField(bytes, index + nameBytes, to);
+        }
+        return false;
+    }
+
+    private static long skipField(ByteBuf bytes, long index, int to) {
+        return index + Integer.BYTES > to ? to : index + Integer.BYTES + Math.max(0, bytes.getInt((int) index));
+    }
+
+    private static boolean startsWithReservedPrefix(ByteBuf bytes, int index) {
+        for (int i = 0; i < RESERVED_PREFIX.length(); i++) {
+            if (bytes.getByte(index + i) != RESERVED_PREFIX.charAt(i)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static @Nullable RecordTrailer readMetadata(ByteBuffer in) {

@@ -26,6 +26,11 @@ public final class EventFrames {
         return HEADER_BYTES + event.readableBytes();
     }
 
+    /** Returns whether eight bytes are an event header. If so, their value is the payload length. */
+    public static boolean isHeader(long header) {
+        return header >= 0 && header <= Integer.MAX_VALUE - HEADER_BYTES;
+    }
+
     /** Writes the event with its header. Does not modify the indexes of {@code event}. */
     public static void write(ByteBuf out, ByteBuf event) {
         int length = event.readableBytes();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.wire.EventScanner;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand.Read;
@@ -169,6 +170,7 @@ public final class BindingRegistry {
         SegmentBindings bindings = SegmentBindings.of(segment);
         reserveMemory(bindings);
         bindings.owner = connection;
+        bindings.stagedEvents = new EventScanner(true);
         connection.transients.add(segment);
     }
 

@@ -30,6 +30,17 @@ public sealed interface InternalSegmentCommand extends SegmentCommand.Internal {
      */
     record EraseTruncated() implements InternalSegmentCommand {}
 
+    /**
+     * Executes a listener's merge only if the source is a transient segment that holds whole events. Otherwise, replies with
+     * {@link SegmentReply.BadArgument}.
+     */
+    record MergeEvents(SegmentCommand.Merge merge, boolean allowsReservedHeaders) implements InternalSegmentCommand {
+        @Override
+        public String segment() {
+            return merge.segment();
+        }
+    }
+
     /** Loads a segment into memory. */
     record LoadSegment(long number) implements InternalSegmentCommand {}
 

@@ -79,6 +79,9 @@ final class SegmentAppendHandler {
         // The writer pipelines appends. If only this one failed, the next would succeed and implicitly acknowledge it.
         turn.mustSucceed();
         log(segment, writer, command.eventNumber(), command.eventCount(), command.data(), turn);
+        if (segment.bindings != null && segment.bindings.stagedEvents != null) {
+            segment.bindings.stagedEvents.scan(command.data());
+        }
         loads.recordAppend(segment, command.data().readableBytes(), command.eventCount(), turn);
         if (tiering != null) {
             tiering.onAppended(segment, turn);

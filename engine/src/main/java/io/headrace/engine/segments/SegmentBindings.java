@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.wire.EventScanner;
 import io.headrace.engine.segments.BindingRegistry.Connection;
 import io.headrace.engine.segments.BindingRegistry.WaitingRead;
 import io.headrace.engine.segments.BindingRegistry.Writer;
@@ -23,6 +24,10 @@ final class SegmentBindings {
     /** The connection that owns the segment, if the segment is transient. */
     @Nullable
     Connection owner;
+
+    /** Has seen every append, if the segment is transient and was created by this owner. */
+    @Nullable
+    EventScanner stagedEvents;
 
     /**
      * Frame of the last merge into this segment. Data at or after {@link #mergeOffset} may be stored in older frames,

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.wire.EventScanner;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.SegmentCommand.AttributeCondition;
@@ -94,6 +95,37 @@ final class SegmentMergeHandler {
         loads.onMergesComplete(target, turn);
         reads.wake(target, turn);
         turn.reply(replyTo, new SegmentReply.Merged(List.of(target.length)));
+    }
+
+    void mergeEvents(
+            InternalSegmentCommand.MergeEvents command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        Segment source = state.find(command.merge().source());
+        EventScanner events = source == null || source.bindings == null ? null : source.bindings.stagedEvents;
+        if (source == null) {
+            merge(command.merge(), replyTo, turn);
+        } else if (events == null && source.isTransient) {
+            // A previous owner created the segment, so it is about to be deleted. The client stages its event again.
+            turn.replyConfirmed(replyTo, new SegmentReply.NoSuchSegment(source.name));
+        } else {
+            String problem = findProblem(source, events, command.allowsReservedHeaders());
+            if (problem == null) {
+                merge(command.merge(), replyTo, turn);
+            } else {
+                turn.reply(replyTo, new SegmentReply.BadArgument(problem));
+            }
+        }
+    }
+
+    private static @Nullable String findProblem(
+            Segment source, @Nullable EventScanner events, boolean allowsReservedHeaders) {
+        if (events == null || events.scannedBytes() != source.length) {
+            return "the events of " + source.name
+                    + " cannot be checked; append them to a transient segment and merge that";
+        }
+        String problem = events.framingProblem();
+        return problem != null || allowsReservedHeaders ? problem : events.metadataProblem();
     }
 
     void mergeBatch(

@@ -130,6 +130,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.put(SegmentCommand.ListTables.class, tables::list);
         commands.put(InternalSegmentCommand.ResumeListing.class, tables::resumeListing);
         commands.put(SegmentCommand.Merge.class, merges::merge);
+        commands.put(InternalSegmentCommand.MergeEvents.class, merges::mergeEvents);
         commands.put(SegmentCommand.MergeBatch.class, merges::mergeBatch);
         commands.put(SegmentCommand.WorkflowCall.class, this::executeWorkflowCall);
 

@@ -227,7 +227,7 @@ public final class ClusterNode {
                 self.node(), host, logs.prober(), disk, tier2.claim().orElseThrow(), checkpoints);
         scheduleConditionCheck(vertx, keeper, condition);
 
-        WireNode wire = listeners.createWireNode(all.segments);
+        WireNode wire = listeners.createWireNode(all.segments, all.streams);
         wire.setTransitPolicy(
                 new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
         wire.setSessionRenewalCondition(

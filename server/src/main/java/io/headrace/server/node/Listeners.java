@@ -139,9 +139,12 @@ public final class Listeners {
     }
 
     /** Creates the state shared by all segment store connections. */
-    WireNode createWireNode(PartitionRouter<SegmentCommand, SegmentReply> segments) {
+    WireNode createWireNode(
+            PartitionRouter<SegmentCommand, SegmentReply> segments,
+            PartitionRouter<StreamCommand, StreamReply> streams) {
         return new WireNode(
                 segments,
+                streams,
                 MAX_IN_FLIGHT_BYTES,
                 WireOptions.DEFAULT
                         .withAddress(config.bind(), settings.get(Settings.STORE_PORT))

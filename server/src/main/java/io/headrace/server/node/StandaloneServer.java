@@ -168,7 +168,7 @@ public final class StandaloneServer {
         ServerSecurity security = started.add(
                 "access control", ServerSecurity.of(settings, listenerConfig, data.path()), ServerSecurity::close);
         Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security, gatewayVertx);
-        WireNode node = listeners.createWireNode(segments);
+        WireNode node = listeners.createWireNode(segments, streams);
         disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
         vertx.setPeriodic(
                 BACKPRESSURE_CHECK_MILLIS,

@@ -24,6 +24,7 @@ import io.headrace.formats.EventJson;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReservedHeaders;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -184,6 +185,10 @@ final class BridgeApi {
                 body.objects("events").stream().map(EventJson::parseEnvelope).toList();
         if (events.isEmpty()) {
             throw body.badField("events", "must contain at least one event");
+        }
+        // Senders have no identity, and a rejection by the segment store would fail the writer that they share.
+        if (events.stream().anyMatch(ReservedHeaders::anyIn)) {
+            throw new ProblemException(403, "event bus senders have no account, and " + ReservedHeaders.RULE);
         }
         if (request.hasProducer()) {
             return appendNumbered(new ProducerRegistry.Name(stream, request.producer()), request.sequence(), events);

@@ -42,6 +42,7 @@ final class FlowControl {
     /** The quota permit that the next command is waiting for, if any. */
     private @Nullable Permit permit;
 
+    private boolean isAwaitingFormat;
     private boolean isPaused;
     private boolean isWaitingForNode;
     private boolean isClosed;
@@ -103,6 +104,11 @@ final class FlowControl {
     /** Records whether the next command is a write that may have to wait; see {@link WireNode#setWritesPaused}. */
     void setWriteNext(boolean isWrite) {
         isWriteNext = isWrite;
+    }
+
+    /** Suspends command execution for a {@link StreamFormatLookup}. */
+    void setAwaitingFormat(boolean isAwaiting) {
+        isAwaitingFormat = isAwaiting;
     }
 
     boolean isWriteNext() {
@@ -181,6 +187,7 @@ final class FlowControl {
     /** Returns whether command execution must pause. */
     boolean isFull() {
         return isWriteBlocked()
+                || isAwaitingFormat
                 || isAwaitingPermit()
                 || requestBytes.isFull()
                 || requests >= options.requests()
@@ -191,6 +198,7 @@ final class FlowControl {
     /** Returns whether usage is well below the limits. This hysteresis avoids pausing and resuming on every reply. */
     private boolean hasCapacity() {
         return !isWriteBlocked()
+                && !isAwaitingFormat
                 && !isAwaitingPermit()
                 && requestBytes.isBelowLowWaterMark()
                 && requests <= options.requests() / 2

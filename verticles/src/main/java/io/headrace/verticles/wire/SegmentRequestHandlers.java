@@ -4,6 +4,7 @@ package io.headrace.verticles.wire;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AdminRequest;
 import io.headrace.codecs.wire.FailureReply.ErrorMessage;
+import io.headrace.codecs.wire.RejectionNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.SegmentReply.MergedSource;
 import io.headrace.codecs.wire.SegmentReply.SegmentAttribute;
@@ -31,6 +32,7 @@ import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentPolicy;
 import io.headrace.codecs.wire.SessionAttribute;
 import io.headrace.codecs.wire.WireFormatException;
+import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import java.util.ArrayList;
@@ -72,7 +74,8 @@ final class SegmentRequestHandlers {
             SegmentCommand command = new SegmentCommand.Delete(delete.segment());
             submit(connection, delete, command, reply -> new SegmentDeleted(delete.requestId(), delete.segment()));
         });
-        dispatcher.registerRequest(TruncateSegment.class, SegmentRequestHandlers::truncate);
+        dispatcher.registerRequest(
+                TruncateSegment.class, unlessRecords(SegmentRequestHandlers::truncate, "truncate the stream"));
         dispatcher.registerRequest(UpdateSegmentPolicy.class, (connection, update) -> {
             SegmentCommand command =
                     new SegmentCommand.UpdatePolicy(update.segment(), update.scaleType(), update.targetRate());
@@ -95,8 +98,14 @@ final class SegmentRequestHandlers {
                     update.segment(), update.attributeId(), update.newValue(), update.expectedValue());
             submit(connection, update, command, reply -> attributeUpdated(update.requestId(), reply));
         });
-        dispatcher.registerRequest(MergeSegments.class, SegmentRequestHandlers::merge);
-        dispatcher.registerRequest(MergeSegmentsBatch.class, SegmentRequestHandlers::mergeBatch);
+        dispatcher.registerRequest(
+                MergeSegments.class,
+                (connection, merge) -> connection.lookUpFormat(
+                        merge.target(),
+                        connection.frameBytes(),
+                        storesRecords -> merge(connection, merge, storesRecords)));
+        dispatcher.registerRequest(
+                MergeSegmentsBatch.class, unlessRecords(SegmentRequestHandlers::mergeBatch, "commit a transaction"));
         dispatcher.registerRequest(AdminRequest.FlushToStorage.class, SegmentRequestHandlers::reject);
         dispatcher.registerRequest(AdminRequest.ListStorageChunks.class, SegmentRequestHandlers::reject);
     }
@@ -110,6 +119,21 @@ final class SegmentRequestHandlers {
                         ? new SegmentCommand.RenewSession(get.segment(), lease.session(), lease.timeoutMillis())
                         : new SegmentCommand.GetSessionLease(get.segment(), lease.session(), lease.timeoutMillis()))
                 .orElseGet(() -> new SegmentCommand.GetAttribute(get.segment(), get.attributeId()));
+    }
+
+    /** Keeps a request that is unaware of event boundaries away from streams of records. */
+    private static <R extends SegmentRequest> WireCommandDispatcher.Handler<R> unlessRecords(
+            WireCommandDispatcher.Handler<R> handler, String remedy) {
+        return (connection, request) ->
+                connection.lookUpFormat(request.segment(), connection.frameBytes(), storesRecords -> {
+                    if (storesRecords) {
+                        String problem = "a stream of records does not allow "
+                                + request.getClass().getSimpleName() + "; " + remedy + " instead";
+                        connection.send(RejectionNotice.toReply(request.requestId(), request.segment(), problem));
+                    } else {
+                        handler.execute(connection, request);
+                    }
+                });
     }
 
     private static void reject(WireConnection connection, AdminRequest request) {
@@ -134,7 +158,7 @@ final class SegmentRequestHandlers {
     }
 
     /** Merges one segment into another. Error replies name the source, even if the target is missing or sealed. */
-    private static void merge(WireConnection connection, MergeSegments merge) {
+    private static void merge(WireConnection connection, MergeSegments merge, boolean storesRecords) {
         long id = merge.requestId();
         String target = merge.target();
         String source = merge.source();
@@ -146,8 +170,11 @@ final class SegmentRequestHandlers {
                 .map(update -> new SegmentCommand.AttributeCondition(
                         update.attributeId(), update.updateType(), update.newValue(), update.oldValue()))
                 .toList();
+        SegmentCommand.Merge command = new SegmentCommand.Merge(target, source, conditions);
+        boolean mayUpdate = connection.accessFilter().mayUpdate(merge);
+        boolean checksEvents = storesRecords || !mayUpdate;
         connection.submit(
-                new SegmentCommand.Merge(target, source, conditions),
+                checksEvents ? new InternalSegmentCommand.MergeEvents(command, mayUpdate || !storesRecords) : command,
                 new PendingRequest(
                         connection,
                         id,
@@ -157,7 +184,16 @@ final class SegmentRequestHandlers {
                         reply -> reply instanceof SegmentReply.AttributeUpdated
                                 ? attributeUpdated(id, reply)
                                 : new SegmentsMerged(
-                                        id, target, source, lengths(reply, 1).get(0))));
+                                        id, target, source, lengths(reply, 1).get(0))) {
+                    @Override
+                    void sendRejection(SegmentReply.Rejection rejection) {
+                        if (checksEvents && rejection instanceof SegmentReply.BadArgument bad) {
+                            connection.send(RejectionNotice.toReply(id, target, bad.message()));
+                        } else {
+                            super.sendRejection(rejection);
+                        }
+                    }
+                });
     }
 
     private static void mergeBatch(WireConnection connection, MergeSegmentsBatch merge) {

@@ -155,6 +155,11 @@ final class WireAccessFilter {
         connection.close("writer is not authorized to append to segment " + writer.segment());
     }
 
+    /** Returns whether the sender of a request may do more to its segment than add whole events. */
+    boolean mayUpdate(Request request) {
+        return Authorizer.isAllowed(token(request), Operation.WRITE_STREAM, request.segment(), connection.nowMillis());
+    }
+
     private Origin origin() {
         return new Origin(Origin.STORE, String.valueOf(connection.peer().hostAddress()));
     }

@@ -225,6 +225,11 @@ final class WireConnection {
         return node.partitions().indexOf(segment);
     }
 
+    /** Continues the current command once it is known whether the segment's stream stores records. */
+    void lookUpFormat(String segment, int heldBytes, Consumer<Boolean> handler) {
+        new StreamFormatLookup(this, heldBytes, handler.andThen(storesRecords -> batcher.flush())).start(node, segment);
+    }
+
     boolean mayRenewSessions() {
         return node.mayRenewSessions();
     }

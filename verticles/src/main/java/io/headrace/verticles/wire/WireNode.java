@@ -4,6 +4,8 @@ package io.headrace.verticles.wire;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.host.PartitionRouter;
@@ -32,6 +34,7 @@ public final class WireNode {
     private final QuotaManager quotas;
     private final ListenerTls tls;
     private final PartitionRouter<SegmentCommand, SegmentReply> partitions;
+    private final PartitionRouter<StreamCommand, StreamReply> streams;
     private final ByteBudget requestBytes;
     private final WireOptions options;
     private final WireCounters counters = new WireCounters();
@@ -49,12 +52,14 @@ public final class WireNode {
     /**
      * Creates the shared state.
      *
+     * @param streams reports the formats of streams
      * @param requestBytes the limit for in-flight appends and requests across all connections. All connections are
      *     paused at the limit, and resume when a quarter of it is free
      * @param access verifies tokens
      */
     public WireNode(
             PartitionRouter<SegmentCommand, SegmentReply> partitions,
+            PartitionRouter<StreamCommand, StreamReply> streams,
             long requestBytes,
             WireOptions options,
             AccessService access,
@@ -63,6 +68,7 @@ public final class WireNode {
         this.quotas = new QuotaManager(access);
         this.tls = tls;
         this.partitions = partitions;
+        this.streams = streams;
         this.requestBytes = new ByteBudget(requestBytes, requestBytes - requestBytes / 4 - 1);
         this.options = options;
         this.limit = new ConnectionLimiter("store", options.connections());
@@ -138,6 +144,10 @@ public final class WireNode {
 
     PartitionRouter<SegmentCommand, SegmentReply> partitions() {
         return partitions;
+    }
+
+    PartitionRouter<StreamCommand, StreamReply> streams() {
+        return streams;
     }
 
     AccessService access() {

@@ -5,6 +5,7 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand;
 import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendStream;
+import io.headrace.codecs.wire.EventScanner;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.FrameHeader;
 import io.headrace.codecs.wire.TableRequest;
@@ -181,11 +182,11 @@ final class WireWriterManager {
         AppendStream.Append completed = stream.accept(command);
         blockBytes = 0;
         if (completed != null) {
-            submit(completed);
+            admit(completed);
         }
     }
 
-    private void submit(AppendStream.Append append) {
+    private void admit(AppendStream.Append append) {
         WireWriterSession writer = writers.get(append.writerId());
         if (writer == null) {
             throw new IllegalStateException("unknown writer " + append.writerId());
@@ -193,8 +194,48 @@ final class WireWriterManager {
         if (!writer.mayAppend()) {
             buffers.release();
             connection.accessFilter().denyAppend(writer, append.requestId());
-            return;
+        } else if (writer.isRejected()) {
+            buffers.release();
+            writer.reject(append.requestId(), "an earlier append of this writer was rejected; create a new writer");
+        } else if (writer.isStaging() || (writer.mayUpdate() && writer.storesValues())) {
+            submit(writer, append, writer.mayUpdate() ? append.eventCount() : 1);
+        } else {
+            checkEvents(writer, append);
         }
+    }
+
+    /** Looks up the stream's format only if the decision depends on it, so that event writers never wait for it. */
+    private void checkEvents(WireWriterSession writer, AppendStream.Append append) {
+        boolean mayUpdate = writer.mayUpdate();
+        EventScanner events = new EventScanner(!mayUpdate && !writer.storesValues()).scan(append.data());
+        // The count drives automatic scaling.
+        int count = mayUpdate ? append.eventCount() : (int) Math.max(1, events.eventCount());
+        String framingProblem = events.framingProblem();
+        String problem = framingProblem != null ? framingProblem : events.metadataProblem();
+        if (problem == null) {
+            submit(writer, append, count);
+        } else if (framingProblem != null && !mayUpdate) {
+            reject(writer, append, problem);
+        } else {
+            connection.lookUpFormat(
+                    writer.segment(), Math.max(append.data().readableBytes(), buffers.bytes()), storesRecords -> {
+                        if (storesRecords) {
+                            reject(writer, append, problem);
+                        } else {
+                            writer.markStoresValues();
+                            submit(writer, append, count);
+                        }
+                    });
+        }
+    }
+
+    private void reject(WireWriterSession writer, AppendStream.Append append, String problem) {
+        buffers.release();
+        node.log().warn("Rejected an append from {} to segment {}: {}", connection.peer(), writer.segment(), problem);
+        writer.reject(append.requestId(), problem);
+    }
+
+    private void submit(WireWriterSession writer, AppendStream.Append append, int eventCount) {
         // If a deferred setup ran after this append, the next append would be accepted and this one would be missing.
         deferred.resume(append.writerId());
         HostedPartition<SegmentCommand, SegmentReply> owner = batcher.owner(writer.partition());
@@ -209,7 +250,7 @@ final class WireWriterManager {
             return;
         }
         node.counters().appends.increment();
-        node.counters().events.add(append.eventCount());
+        node.counters().events.add(eventCount);
         node.counters().appendedBytes.add(append.data().readableBytes());
         WireWriterSession.InFlightAppend inFlight = writer.trackAppend(append, buffers);
         buffers = new RetainedBuffers();
@@ -223,7 +264,7 @@ final class WireWriterManager {
                         append.writerId(),
                         connection.id(),
                         append.eventNumber(),
-                        append.eventCount(),
+                        eventCount,
                         append.expectedOffset(),
                         append.data()),
                 inFlight);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
@@ -9,6 +10,8 @@ import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
 import io.headrace.codecs.wire.FailureReply.InvalidEventNumber;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
+import io.headrace.codecs.wire.RejectionNotice;
+import io.headrace.codecs.wire.Reply;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.Authorizer;
@@ -36,6 +39,15 @@ final class WireWriterSession {
     private final UUID id;
     private final String segment;
     private final int partition;
+    private final boolean isStaging;
+
+    /** Whether a lookup has shown that the stream does not store records. */
+    private boolean storesValues;
+
+    private int appendsInFlight;
+
+    /** The reply to the first rejected append. It is sent after the replies to all earlier appends. */
+    private @Nullable Reply rejection;
 
     /** The latest unacknowledged append. The next append can share its acknowledgement. */
     private SegmentReply.@Nullable Appended appended;
@@ -55,6 +67,7 @@ final class WireWriterSession {
         this.id = setup.writerId();
         this.segment = setup.segment();
         this.partition = partition;
+        this.isStaging = SegmentName.isTransientSegment(segment);
         this.token = token;
         this.operation = Authorizer.isAllowed(token, Operation.WRITE_STREAM, segment, connection.nowMillis())
                 ? Operation.WRITE_STREAM
@@ -77,6 +90,45 @@ final class WireWriterSession {
         connection.close("token of writer " + id + " for segment " + segment + " is no longer valid");
     }
 
+    boolean mayUpdate() {
+        return operation == Operation.WRITE_STREAM;
+    }
+
+    /** Returns whether the segment is transient. Its partition then checks the events, before it merges them. */
+    boolean isStaging() {
+        return isStaging;
+    }
+
+    boolean storesValues() {
+        return storesValues;
+    }
+
+    void markStoresValues() {
+        storesValues = true;
+    }
+
+    /**
+     * Rejects an append and ends the session, because the acknowledgement of a later append would cover this one. The
+     * other writers on the connection continue.
+     */
+    void reject(long appendRequestId, String problem) {
+        if (rejection == null || appendsInFlight == 0) {
+            rejection = RejectionNotice.toReply(appendRequestId, segment, problem);
+            sendRejectionIfDue();
+        }
+    }
+
+    boolean isRejected() {
+        return rejection != null;
+    }
+
+    private void sendRejectionIfDue() {
+        if (rejection != null && appendsInFlight == 0) {
+            acknowledge();
+            connection.send(rejection);
+        }
+    }
+
     SetupAppend setup() {
         return setup;
     }
@@ -92,6 +144,7 @@ final class WireWriterSession {
 
     /** Creates the handler that receives the reply to an append and then releases its buffers. */
     InFlightAppend trackAppend(AppendStream.Append append, RetainedBuffers buffers) {
+        appendsInFlight++;
         return new InFlightAppend(append, buffers);
     }
 
@@ -196,6 +249,8 @@ final class WireWriterSession {
         void deliver() {
             buffers.release();
             onReply(this, reply, lostReason);
+            appendsInFlight--;
+            sendRejectionIfDue();
         }
 
         @Override

@@ -22,6 +22,12 @@
  *   <li><b>Connections</b> are limited per listener and divided among owners ({@code ConnectionLimiter}).
  * </ul>
  *
+ * <p><b>Whole events.</b> A stream of records, and a writer without update permission, must add whole events. The latter
+ * must not add reserved record headers. {@code WireWriterManager} scans each append in place. Segments do not store their
+ * stream's format, so {@code StreamFormatLookup} asks for it when a decision depends on it: once per setup of a byte
+ * stream writer, and for each merge and truncation. A large event is staged in pieces, possibly over several connections.
+ * Only the partition knows which were stored, so it scans transient segments, and the listener states the rule in the merge.
+ *
  * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code WireWriterManager} retries the
  * setup internally. The Pravega client waits for the reply as long as the connection is open. If the setup were
  * rejected, the client would give up after ten attempts and fail the events that it has accepted. All requests also

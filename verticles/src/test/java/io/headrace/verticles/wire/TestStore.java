@@ -10,6 +10,8 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
 import io.headrace.testkit.log.InMemoryLogStore;
 import io.headrace.verticles.host.HostOptions;
@@ -73,7 +75,10 @@ final class TestStore implements AutoCloseable {
         for (int i = 0; i < PARTITIONS; i++) {
             partitions.setLocal(i, host.open(name(i), factory, PartitionRouter::estimateBytes));
         }
-        node = new WireNode(partitions, requestBytes, options, access, ListenerTls.OFF);
+        PartitionRouter<StreamCommand, StreamReply> streams = PartitionRouter.ofScopes(PartitionRouter.evenTable(1));
+        streams.setRemoteTransport((partition, command, replyTo) ->
+                replyTo.reply(new StreamReply.Failed(StreamReply.Code.NOT_FOUND, "the store has no streams")));
+        node = new WireNode(partitions, streams, requestBytes, options, access, ListenerTls.OFF);
         Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<WireVerticle> next = () -> {
             WireVerticle verticle = new WireVerticle(node);

@@ -8,6 +8,7 @@ import io.headrace.codecs.wire.AdminRequest;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
+import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
 import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
@@ -184,7 +185,10 @@ final class WireAccessTest {
                 request -> client.assertReply(request, new AuthTokenCheckFailed(7, AuthTokenCheckFailed.CHECK_FAILED)));
 
         client.assertReply(new SetupAppend(1, own, SEGMENT, token), new AppendSetup(1, SEGMENT, own, Long.MIN_VALUE));
-        client.append(own, 1, 1, EVENT, 1).read(DataAppended.class);
+        client.append(own, 1, 1_000, new byte[EventFrames.HEADER_BYTES], 1).read(DataAppended.class);
+        assertThat(store.node.counters().events.sum())
+                .as("events, whatever the writer claims")
+                .isOne();
         access.revoke("anna", "prn::*");
         assertThat(client.read(AuthTokenCheckFailed.class).errorCode()).isEqualTo(AuthTokenCheckFailed.EXPIRED);
     }

@@ -2,16 +2,20 @@
 package io.headrace.mirror.remote;
 
 import io.headrace.client.HeadraceException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.client.internal.write.ConditionalRawAppend;
 import io.headrace.client.internal.write.SegmentAppender;
+import io.headrace.codecs.wire.RejectionNotice;
+import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentsMerged;
 import io.headrace.codecs.wire.SegmentRequest.AttributeUpdate;
 import io.headrace.codecs.wire.SegmentRequest.CreateTransientSegment;
+import io.headrace.codecs.wire.SegmentRequest.DeleteSegment;
 import io.headrace.codecs.wire.SegmentRequest.MergeSegments;
 import io.headrace.mirror.endpoint.ByteRange;
 import io.headrace.mirror.endpoint.ByteRangeReader;
@@ -131,9 +135,16 @@ final class LargeRangeCopier implements SegmentAppender.Handler<ConditionalRawAp
                 .request(parent, (id, token) -> new MergeSegments(id, parent, source, token, List.of(guard)))
                 .compose(reply -> reply instanceof SegmentsMerged
                         ? Future.succeededFuture(range.from() + size)
-                        // An earlier attempt may have succeeded. The retry rereads the target state.
-                        : Future.failedFuture(
-                                new UnavailableException("unexpected response from the segment store: " + reply)));
+                        : Future.failedFuture(onMergeFailed(source, reply)));
+    }
+
+    private HeadraceException onMergeFailed(String source, Reply reply) {
+        var unused = resources.stores().request(parent, (id, token) -> new DeleteSegment(id, source, token));
+        String rejection = RejectionNotice.messageOf(reply);
+        // Unless the data was rejected, an earlier attempt may have succeeded. The retry rereads the target state.
+        return rejection != null
+                ? new RejectedException(rejection)
+                : new UnavailableException("unexpected response from the segment store: " + reply);
     }
 
     @Override

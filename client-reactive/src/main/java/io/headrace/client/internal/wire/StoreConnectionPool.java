@@ -22,6 +22,7 @@ import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.MirroredNotice;
+import io.headrace.codecs.wire.RejectionNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
@@ -161,6 +162,10 @@ public final class StoreConnectionPool {
         if (damage != null) {
             return new DamagedDataException(
                     damage.message(), segment, damage.from(), damage.to(), damage.resumeOffset());
+        }
+        String rejection = RejectionNotice.messageOf(reply);
+        if (rejection != null) {
+            return new RejectedException(rejection);
         }
         if (reply instanceof AuthTokenCheckFailed && !isTransient(reply)) {
             String denial = "authorization failed for " + segment + "; ask an administrator for access";

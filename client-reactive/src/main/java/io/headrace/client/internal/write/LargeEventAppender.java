@@ -16,6 +16,7 @@ import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.FailureReply.ErrorMessage;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
+import io.headrace.codecs.wire.RejectionNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.SegmentReply.SegmentAttributeUpdated;
 import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
@@ -142,7 +143,7 @@ final class LargeEventAppender {
                         delete(source);
                         return Future.succeededFuture(UNKNOWN_LENGTH);
                     }
-                    if (reply instanceof SegmentIsSealed) {
+                    if (reply instanceof SegmentIsSealed || RejectionNotice.messageOf(reply) != null) {
                         delete(source);
                         return failUnlessMerged(toError(reply));
                     }

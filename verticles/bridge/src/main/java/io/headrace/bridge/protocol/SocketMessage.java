@@ -60,6 +60,10 @@ public final class SocketMessage {
 
     private @Nullable StreamName validStream;
 
+    // Authorization and publishing both need the events.
+    private @Nullable StreamRecord<byte[]> parsedRecord;
+    private @Nullable List<StreamRecord<byte[]>> parsedBatch;
+
     private SocketMessage(JsonBody body, @Nullable SocketOp binaryOp, byte @Nullable [] event) {
         this.body = body;
         this.binaryOp = binaryOp;
@@ -157,7 +161,10 @@ public final class SocketMessage {
 
     /** Returns the event to publish. */
     public StreamRecord<byte[]> record() {
-        return EventJson.parse(body, event);
+        if (parsedRecord == null) {
+            parsedRecord = EventJson.parse(body, event);
+        }
+        return parsedRecord;
     }
 
     public boolean isBatch() {
@@ -166,6 +173,13 @@ public final class SocketMessage {
 
     /** Returns the events of a batch. */
     public List<StreamRecord<byte[]>> records() {
+        if (parsedBatch == null) {
+            parsedBatch = parseBatch();
+        }
+        return parsedBatch;
+    }
+
+    private List<StreamRecord<byte[]>> parseBatch() {
         List<JsonBody> envelopes = body.allowOnly(BATCH_FIELDS).objects(EVENTS);
         if (event != null && event.length > 0) {
             throw body.badField(EVENTS, "cannot be combined with a binary payload");

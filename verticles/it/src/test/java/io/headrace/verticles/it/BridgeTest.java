@@ -117,6 +117,10 @@ final class BridgeTest {
         partlyValid.getJsonArray("events").add(JsonObject.of("txt", "typo"));
 
         assertRejected("append", partlyValid, 400, "events[1].txt");
+        JsonObject reserved = batch("valid");
+        reserved.getJsonArray("events")
+                .add(JsonObject.of("text", "x", "headers", List.of(JsonObject.of("name", "headrace.x"))));
+        assertRejected("append", reserved, 403, "READ_UPDATE");
         assertRejected("append", "text", 400, "must be a JsonObject");
         assertRejected("append", batch(), 400, "at least one event");
         assertRejected("append", batch("x".repeat(1 << 20)), 413, "at most 1048576 bytes");

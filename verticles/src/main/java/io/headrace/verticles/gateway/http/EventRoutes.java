@@ -19,6 +19,7 @@ import io.headrace.formats.JsonBody;
 import io.headrace.formats.JsonKeyExtractor;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadRequest;
+import io.headrace.formats.ReservedHeaders;
 import io.headrace.formats.StreamCursor;
 import io.headrace.security.Action;
 import io.headrace.security.Authorizer;
@@ -178,15 +179,18 @@ public final class EventRoutes {
         }
     }
 
-    /** Returns a parser that authorizes each key. A body is parsed in full before any of it is stored. */
+    /** Returns a parser that authorizes keys and headers. A body is parsed in full before any of it is stored. */
     private static RecordParser parser(RoutingContext context) {
         RecordParser parser = uncheckedParser(context);
-        if (!Authorizer.dependsOnKeys(HttpAuthHandler.principalOf(context))) {
-            return parser;
-        }
+        Runnable requireUpdate = () -> HttpAuthHandler.require(
+                context, Operation.WRITE_STREAM.on(context.pathParam("scope"), context.pathParam("stream")));
+        boolean checksKeys = Authorizer.dependsOnKeys(HttpAuthHandler.principalOf(context));
         return input -> {
             StreamRecord<byte[]> record = parser.parse(input);
-            HttpAuthHandler.requireKeys(context, RequestKeys.of(record));
+            if (checksKeys) {
+                HttpAuthHandler.requireKeys(context, RequestKeys.of(record));
+            }
+            ReservedHeaders.authorize(record, requireUpdate);
             return record;
         };
     }

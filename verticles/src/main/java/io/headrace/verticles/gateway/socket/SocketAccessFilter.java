@@ -9,6 +9,7 @@ import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.formats.ProblemException;
+import io.headrace.formats.ReservedHeaders;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.AuditEvent.Origin;
@@ -106,11 +107,22 @@ public final class SocketAccessFilter {
             throw new ProblemException(401, "authentication is required; send an authenticate message first");
         }
         actionsOf(message).forEach(action -> check(message.op(), action));
-        if (message.op() == SocketOp.PUBLISH && Authorizer.dependsOnKeys(principal) && !message.hasTransaction()) {
-            Action append = on(Operation.APPEND_STREAM, message.stream());
-            for (StreamRecord<byte[]> event : message.isBatch() ? message.records() : List.of(message.record())) {
-                auth.require(origin, principal, "publish on a WebSocket", append.withKeys(RequestKeys.of(event)));
+        if (message.op() == SocketOp.PUBLISH && auth.isEnabled() && !message.hasTransaction()) {
+            checkEvents(message);
+        }
+    }
+
+    /** The gateway writes with its own credentials, so the segment store cannot make these checks. */
+    private void checkEvents(SocketMessage message) {
+        String request = "publish on a WebSocket";
+        Action append = on(Operation.APPEND_STREAM, message.stream());
+        Runnable requireUpdate =
+                () -> auth.require(origin, principal, request, on(Operation.WRITE_STREAM, message.stream()));
+        for (StreamRecord<byte[]> event : message.isBatch() ? message.records() : List.of(message.record())) {
+            if (Authorizer.dependsOnKeys(principal)) {
+                auth.require(origin, principal, request, append.withKeys(RequestKeys.of(event)));
             }
+            ReservedHeaders.authorize(event, requireUpdate);
         }
     }
 

@@ -1,0 +1,78 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.wire;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks a stream's partition whether the stream stores records. The connection executes no other command meanwhile, which
+ * keeps its commands in order. If the partition does not respond, the connection is closed and the client retries.
+ */
+final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamReply> {
+    private final WireConnection connection;
+    private final int heldBytes;
+    private final Consumer<Boolean> handler;
+    private @Nullable StreamReply reply;
+    private String lostReason = "";
+
+    /**
+     * @param heldBytes the size of the command that waits
+     * @param handler receives whether the stream stores records, on the connection's event loop
+     */
+    StreamFormatLookup(WireConnection connection, int heldBytes, Consumer<Boolean> handler) {
+        this.connection = connection;
+        this.heldBytes = heldBytes;
+        this.handler = handler;
+    }
+
+    void start(WireNode node, String segment) {
+        SegmentName name = SegmentName.parse(segment).orElse(null);
+        if (name == null) {
+            handler.accept(false);
+            return;
+        }
+        connection.flow().onRequestSubmitted(heldBytes);
+        connection.flow().setAwaitingFormat(true);
+        node.streams()
+                .submit(
+                        name.scope(),
+                        new StreamCommand.GetStreamConfiguration(new StreamName(name.scope(), name.stream())),
+                        this);
+    }
+
+    @Override
+    public void reply(StreamReply result) {
+        reply = result;
+        connection.enqueueReply(this);
+    }
+
+    @Override
+    public void lost(String reason) {
+        lostReason = reason;
+        connection.enqueueReply(this);
+    }
+
+    @Override
+    void deliver() {
+        connection.flow().onRequestCompleted(heldBytes);
+        if (reply instanceof StreamReply.Configuration found) {
+            handler.accept(found.configuration().storesRecords());
+        } else if (reply instanceof StreamReply.Failed failed && failed.code() == StreamReply.Code.NOT_FOUND) {
+            handler.accept(false);
+        } else {
+            connection.fail("cannot look up the format of a stream: " + (reply == null ? lostReason : reply));
+        }
+        connection.flow().setAwaitingFormat(false);
+    }
+
+    @Override
+    void discard() {
+        connection.flow().onRequestDiscarded(heldBytes);
+    }
+}
