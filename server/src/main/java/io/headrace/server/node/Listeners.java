@@ -9,6 +9,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.security.AccessService;
 import io.headrace.server.Await;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
@@ -246,7 +247,12 @@ public final class Listeners {
             options = options.withTrust(security.caFile().get());
         }
         HeadraceClient client = started.add("internal client", HeadraceClient.connect(options), HeadraceClient::close);
-        logouts = new TableLogoutStore(client, settings.timing().clock());
+        if (security.access() != AccessService.OPEN) {
+            // With shared connections, a user's table updates and watches could delay its own revocation.
+            HeadraceClient separate =
+                    started.add("logout client", HeadraceClient.connect(options.withLoops(1)), HeadraceClient::close);
+            logouts = new TableLogoutStore(separate, settings.timing().clock());
+        }
         security.audit()
                 .ifPresent(log -> started.add(
                         "audit",
