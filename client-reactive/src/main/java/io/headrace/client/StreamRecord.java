@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.read.PackedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -101,7 +102,8 @@ public final class StreamRecord<T> {
 
     /** Returns a copy with the given headers instead of the current ones. */
     public StreamRecord<T> withHeaders(List<Header> newHeaders) {
-        return new StreamRecord<>(value, key, timestamp, List.copyOf(newHeaders));
+        return new StreamRecord<>(
+                value, key, timestamp, newHeaders instanceof PackedHeaders ? newHeaders : List.copyOf(newHeaders));
     }
 
     /**

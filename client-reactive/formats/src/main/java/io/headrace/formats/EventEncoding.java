@@ -30,7 +30,9 @@ public enum EventEncoding {
             return "event: tombstone\ndata: {}\n\n";
         }
         String text = EventJson.decodeUtf8(event.value());
-        return text == null || text.indexOf('\r') >= 0
+        return text == null
+                        || text.indexOf('\r') >= 0
+                        || EventJson.isInflated(event.value(), control -> control == '\n' ? "data: ".length() : 0)
                 ? "event: base64\ndata: " + Base64.getEncoder().encodeToString(event.value()) + "\n\n"
                 : "data: " + text.replace("\n", "\ndata: ") + "\n\n";
     }

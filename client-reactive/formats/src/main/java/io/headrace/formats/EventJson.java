@@ -19,11 +19,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Converts events to and from JSON. Values, including those of headers, are in a {@code text} field if they are valid
- * UTF-8 and in {@code base64} otherwise. Keys are in {@code key} or {@code keyBase64}.
+ * UTF-8, unless they are long and consist mostly of control characters, and in {@code base64} otherwise.
+ * Keys are in {@code key} or {@code keyBase64}.
  */
 public final class EventJson {
     public static final String TEXT = "text";
@@ -62,6 +64,9 @@ public final class EventJson {
 
     /** The length of an empty header in JSON. */
     private static final int HEADER_OVERHEAD = 11;
+
+    /** Exceeds the length of table keys, whose padding consists of zero bytes. */
+    private static final int MAX_UNCHECKED_TEXT_BYTES = 1 << 10;
 
     private EventJson() {}
 
@@ -243,9 +248,27 @@ public final class EventJson {
 
     private static JsonObject put(JsonObject json, String textField, String base64Field, byte[] bytes) {
         String text = decodeUtf8(bytes);
-        return text == null
+        return text == null || isInflated(bytes, control -> "\b\t\n\f\r".indexOf(control) >= 0 ? 1 : 5)
                 ? json.put(base64Field, Base64.getEncoder().encodeToString(bytes))
                 : json.put(textField, text);
+    }
+
+    /**
+     * Returns whether escapes would make a long text more than four times as long. Zero bytes, for example, are valid UTF-8.
+     *
+     * @param addedBytes the number of bytes by which the encoding lengthens a control character
+     */
+    static boolean isInflated(byte[] text, IntUnaryOperator addedBytes) {
+        if (text.length <= MAX_UNCHECKED_TEXT_BYTES) {
+            return false;
+        }
+        long added = 0;
+        for (byte next : text) {
+            if (next >= 0 && next < ' ') {
+                added += addedBytes.applyAsInt(next);
+            }
+        }
+        return added > 3L * text.length;
     }
 
     /** Encodes text as UTF-8, or returns null if it contains an unpaired surrogate. */

@@ -3,6 +3,7 @@ package io.headrace.bridge;
 
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
@@ -94,7 +95,8 @@ final class BridgeApi {
         this.creator = client.administration()::createStreamOnAppend;
         this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
         UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
-        this.memberships = new SocketMembershipManager(client, context, new LargeEventFetcher(client, context, unsent));
+        this.memberships = new SocketMembershipManager(
+                client, context, new LargeEventFetcher(client, context, unsent), MemoryLimiter.unlimited());
         this.notifier = new BridgeNotifier(client, context);
         this.tableWatches = new BridgeWatchManager(client, context, unsent);
     }
@@ -117,6 +119,7 @@ final class BridgeApi {
         isClosed = true;
         List.copyOf(members).forEach(member -> member.remove(stoppedError()));
         notifier.close();
+        memberships.close();
         tableWatches.close();
         publisher.close();
         producers.close();

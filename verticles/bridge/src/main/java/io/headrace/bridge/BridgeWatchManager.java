@@ -2,6 +2,7 @@
 package io.headrace.bridge;
 
 import io.headrace.bridge.flow.FeedLoop;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
@@ -52,12 +53,14 @@ final class BridgeWatchManager {
         FeedLoop loop = new BridgeLoop(context);
         long bytes = PeerLimits.BYTES_IN_FLIGHT / 2;
         this.bus = context.owner().eventBus();
+        // All peers of the bridge are one owner, whose share of the readers is half of the budget.
         this.hub = new WatchHub(
                 WatchSource.of(client, context),
                 loop,
-                new ReaderScheduler(loop, bytes),
+                new ReaderScheduler(loop, new ByteBudget(2 * bytes)),
                 new ByteBudget(bytes),
-                largeValues);
+                largeValues,
+                MemoryLimiter.unlimited());
     }
 
     /** Starts a watch, and returns the reply to its request. */

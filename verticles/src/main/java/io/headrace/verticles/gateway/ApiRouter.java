@@ -34,6 +34,7 @@ import java.util.function.Supplier;
 public final class ApiRouter implements Handler<HttpServerRequest> {
     private final Router router;
     private final HttpAuthHandler auth;
+    private final RequestAdmission admission;
     private final List<Supplier<Future<?>>> shutdownHooks = new ArrayList<>();
     private final SortedMap<String, SortedSet<String>> methodsByPath = new TreeMap<>();
 
@@ -48,7 +49,8 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     /** @param router contains only the handlers that must run before authentication */
     public ApiRouter(Router router, Vertx vertx, GatewaySecurity security) {
         this.router = router;
-        this.auth = HttpAuthHandler.mount(router, vertx, security);
+        this.admission = new RequestAdmission(vertx, security.input);
+        this.auth = HttpAuthHandler.mount(router, vertx, security, admission);
     }
 
     /** Adds a task that must complete before the server closes its connections. */
@@ -57,7 +59,12 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     }
 
     Future<?> shutDown() {
+        admission.close();
         return Future.join(shutdownHooks.stream().<Future<?>>map(Supplier::get).toList());
+    }
+
+    public RequestAdmission admission() {
+        return admission;
     }
 
     public HttpAuthHandler auth() {
@@ -114,6 +121,9 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
         Route route = router.route(method, path)
                 .handler(context -> HttpAuthHandler.onRouteEntered(
                         context, actionOf(context, operation).withKeys(keys)));
+        if (!operation.isPublic()) {
+            route.handler(context -> admission.awaitTurn(context, !keys.equals(KeySelection.ALL)));
+        }
         return path.startsWith("/v1/") ? route.handler(new QueryValidator(method, path)) : route;
     }
 

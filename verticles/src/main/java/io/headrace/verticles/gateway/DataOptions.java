@@ -10,12 +10,9 @@ import java.util.Set;
  *
  * @param maxMessageBytes the maximum size of a request body or WebSocket message; at least 1 KiB
  * @param maxBytesInFlight the maximum size of unacknowledged published events across all connections, including
- *     per-event overhead. At this limit, the gateway stops reading from publishers. Separate limits are derived from
- *     it: half each for partially received request bodies, partially received large WebSocket messages and table
- *     values; a quarter for table pages; and the full amount each for subscriptions and outbound large events. A peer that does not read such
- *     a value, page or event while others are waiting is disconnected
+ *     per-event overhead. It applies to each event loop, and one owner gets half of it. At this limit, the gateway
+ *     stops reading from publishers. The other budgets of an event loop are derived from it; see {@link io.headrace.verticles.net}
  * @param maxConnectionBytes the maximum size of unacknowledged events per WebSocket
- * @param maxSubscriptions the maximum number of subscriptions per WebSocket
  * @param pingMillis the interval between WebSocket pings and between keep-alive comments in event streams. A WebSocket
  *     is closed if it misses five pings, or does not complete a large message in that time
  * @param origins the origins allowed to make cross-origin requests, such as {@code https://shop.example}
@@ -25,21 +22,20 @@ public record DataOptions(
         int maxMessageBytes,
         long maxBytesInFlight,
         long maxConnectionBytes,
-        int maxSubscriptions,
+
         long pingMillis,
         Set<String> origins,
         InstantSource clock) {
     private static final int MIN_MESSAGE_BYTES = 1 << 10;
 
     /**
-     * Defaults: 1 MiB messages, 64 MiB in flight, 1 MiB per connection, 64 subscriptions, a 20 s ping interval and no
+     * Defaults: 1 MiB messages, 32 MiB in flight, 1 MiB per connection, a 20 s ping interval and no
      * cross-origin access.
      */
     public static final DataOptions DEFAULT = new DataOptions(
             PeerLimits.MESSAGE_BYTES,
-            PeerLimits.BYTES_IN_FLIGHT,
+            PeerLimits.BYTES_IN_FLIGHT / 2,
             1L << 20,
-            64,
             PeerLimits.TICK_MILLIS,
             Set.of(),
             InstantSource.system());
@@ -51,36 +47,26 @@ public record DataOptions(
      */
     public DataOptions {
         origins = Set.copyOf(origins);
-        if (maxMessageBytes < MIN_MESSAGE_BYTES || maxMessageBytes > maxBytesInFlight || maxSubscriptions < 1) {
+        if (maxMessageBytes < MIN_MESSAGE_BYTES || maxMessageBytes > maxBytesInFlight) {
             throw new IllegalArgumentException("maxMessageBytes must be between " + MIN_MESSAGE_BYTES + " and "
-                    + maxBytesInFlight + " and maxSubscriptions must be positive, got " + maxMessageBytes + " and "
-                    + maxSubscriptions);
+                    + maxBytesInFlight + ", got " + maxMessageBytes);
         }
     }
 
     public DataOptions withMaxMessageBytes(int bytes) {
-        return new DataOptions(
-                bytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins, clock);
+        return new DataOptions(bytes, maxBytesInFlight, maxConnectionBytes, pingMillis, origins, clock);
     }
 
     public DataOptions withOrigins(Set<String> allowedOrigins) {
         return new DataOptions(
-                maxMessageBytes,
-                maxBytesInFlight,
-                maxConnectionBytes,
-                maxSubscriptions,
-                pingMillis,
-                allowedOrigins,
-                clock);
+                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, pingMillis, allowedOrigins, clock);
     }
 
     public DataOptions withClock(InstantSource newClock) {
-        return new DataOptions(
-                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, pingMillis, origins, newClock);
+        return new DataOptions(maxMessageBytes, maxBytesInFlight, maxConnectionBytes, pingMillis, origins, newClock);
     }
 
     public DataOptions withPingMillis(long millis) {
-        return new DataOptions(
-                maxMessageBytes, maxBytesInFlight, maxConnectionBytes, maxSubscriptions, millis, origins, clock);
+        return new DataOptions(maxMessageBytes, maxBytesInFlight, maxConnectionBytes, millis, origins, clock);
     }
 }

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.security.Authorizer;
@@ -13,6 +15,11 @@ public final class GatewaySecurity {
     private static final int LOG_LINES_PER_INTERVAL = 20;
 
     final LogLimiter log = new LogLimiter(LoggerFactory.getLogger(HttpAuthHandler.class), LOG_LINES_PER_INTERVAL);
+
+    /** The requests and WebSocket messages that have been received but not handled. */
+    final MemoryLimiter input = new MemoryLimiter(
+            "pending requests", new ByteBudget(Runtime.getRuntime().maxMemory() / 8));
+
     final AccessService access;
     final Authorizer authorizer;
     final QuotaManager quotas;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.client.ClosedException;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.UnavailableException;
@@ -73,28 +74,32 @@ public final class HttpAuthHandler {
     private final BrowserSessionManager sessions;
     private final PermissionWatcher watcher;
     private final LogoutMonitor logouts;
+    private final RequestAdmission admission;
     private final LogLimiter log;
     private @Nullable AppendStreamCreator streamCreator;
     private @Nullable TicketTargetMonitor ticketTargets;
 
-    private HttpAuthHandler(Context loop, GatewaySecurity security) {
+    private HttpAuthHandler(Context loop, GatewaySecurity security, RequestAdmission admission) {
         this.sessions = security.sessions;
         this.access = security.access;
         this.authorizer = security.authorizer;
         this.quotas = security.quotas;
         this.log = security.log;
+        this.admission = admission;
         this.logouts = new LogoutMonitor(loop, security);
         this.watcher = new PermissionWatcher(access);
         watcher.addMonitor(logouts);
     }
 
     /** Registers the handler. Must be called before other routes are added, on the HTTP server's event loop. */
-    static HttpAuthHandler mount(Router router, Vertx vertx, GatewaySecurity security) {
-        HttpAuthHandler auth = new HttpAuthHandler(vertx.getOrCreateContext(), security);
+    static HttpAuthHandler mount(Router router, Vertx vertx, GatewaySecurity security, RequestAdmission admission) {
+        HttpAuthHandler auth = new HttpAuthHandler(vertx.getOrCreateContext(), security, admission);
         if (auth.isEnabled()) {
             router.route().handler(auth::handle);
             vertx.setPeriodic(PermissionWatcher.TICK_MILLIS, timer -> auth.watcher.tick());
             vertx.setPeriodic(QUOTA_REFILL_MILLIS, timer -> auth.quotas.refill());
+        } else {
+            router.route().handler(auth::continueAnonymously);
         }
         return auth;
     }
@@ -303,10 +308,16 @@ public final class HttpAuthHandler {
         }
     }
 
+    private void continueAnonymously(RoutingContext context) {
+        if (admission.admit(context)) {
+            context.next();
+        }
+    }
+
     private void handle(RoutingContext context) {
         context.put(LOGIN, this).put(PRINCIPAL, AccessService.ANONYMOUS);
         if (actionOf(context).operation().isPublic()) {
-            context.next();
+            continueAnonymously(context);
         } else {
             authenticateAndAuthorize(context, false);
         }
@@ -358,6 +369,7 @@ public final class HttpAuthHandler {
         if (!limitError.isEmpty()) {
             throw new ProblemException(503, limitError);
         }
+        ConnectionOwner.set(connection, principal.owner(origin.address()));
     }
 
     private void authenticateAndAuthorize(RoutingContext context, boolean isOptional) {
@@ -372,7 +384,7 @@ public final class HttpAuthHandler {
         Context loop = context.vertx().getOrCreateContext();
         var unused = authentication.whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
             request.resume();
-            if (!isResponseEnded(context)) {
+            if (!RequestAdmission.isAbandoned(context)) {
                 authorize(context, authentication);
             }
         }));
@@ -416,7 +428,7 @@ public final class HttpAuthHandler {
         Promise<Principal> done = Promise.promise();
         var unused = access.authenticate(authorization)
                 .whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
-                    if (isResponseEnded(context)) {
+                    if (RequestAdmission.isAbandoned(context)) {
                         done.fail(new ProblemException(503, "login timed out"));
                     } else if (failure == null) {
                         done.complete(principal);
@@ -426,13 +438,6 @@ public final class HttpAuthHandler {
                     }
                 }));
         return done.future();
-    }
-
-    /** Returns whether the request has timed out or the client has disconnected. */
-    private static boolean isResponseEnded(RoutingContext context) {
-        return context.response().ended()
-                || context.response().closed()
-                || !Channels.of(context.request().connection()).isOpen();
     }
 
     /** Authenticates by ticket parameter, Authorization header, session cookie or client certificate, in that order. */
@@ -503,8 +508,11 @@ public final class HttpAuthHandler {
         Action action = actionOf(context);
         if (authorizer.authorize(originOf(context), principal, requestName(context), action)) {
             context.put(PRINCIPAL, principal);
+            if (!admission.admit(context)) {
+                return;
+            }
             watchRequest(context, principal, action);
-            continueWhenPermitted(
+            RequestAdmission.continueAfter(
                     context,
                     QuotaManager.awaitInbound(connection).compose(granted -> QuotaManager.awaitOutbound(connection)));
         } else {
@@ -522,20 +530,6 @@ public final class HttpAuthHandler {
                     () -> Channels.abort(Channels.of(context.request().connection())));
             context.addEndHandler(done -> cancelWatch.run());
         }
-    }
-
-    private static void continueWhenPermitted(RoutingContext context, Future<Void> permit) {
-        if (permit.isComplete()) {
-            context.next();
-            return;
-        }
-        context.request().pause();
-        permit.onComplete(granted -> {
-            context.request().resume();
-            if (!isResponseEnded(context)) {
-                context.next();
-            }
-        });
     }
 
     private void reject(RoutingContext context, @Nullable Throwable cause) {

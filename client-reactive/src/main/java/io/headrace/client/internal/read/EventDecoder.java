@@ -23,6 +23,8 @@ import java.util.Objects;
  * stream, so readers look up the format only when they meet one that does.
  */
 public final class EventDecoder {
+    private static final int MAX_UNPACKED_HEADERS = 8;
+
     private EventDecoder() {}
 
     /** Fetches the format of the stream that a segment belongs to. */
@@ -63,7 +65,7 @@ public final class EventDecoder {
                 ByteBuffer value = header.value();
                 headers.add(value == null ? Header.ofNull(header.name()) : Header.of(header.name(), toArray(value)));
             }
-            record = record.withHeaders(headers);
+            record = record.withHeaders(headers.size() > MAX_UNPACKED_HEADERS ? new PackedHeaders(headers) : headers);
         }
         return record.withTimestamp(Instant.ofEpochMilli(trailer.timestampMillis()));
     }

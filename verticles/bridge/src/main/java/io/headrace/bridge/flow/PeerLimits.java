@@ -23,5 +23,23 @@ public final class PeerLimits {
      */
     public static final Duration CALL_TIMEOUT = Duration.ofSeconds(50);
 
+    /** The approximate memory of an idle subscription or watch, excluding its segments. */
+    public static final long SUBSCRIPTION_BYTES = 2 << 10;
+
+    private static final long POSITION_BYTES_PER_SEGMENT = 64;
+    private static final long FEED_BYTES = 8 << 10;
+    private static final long FEED_BYTES_PER_SEGMENT = 2 << 10;
+
     private PeerLimits() {}
+
+    /**
+     * Estimates the memory of an idle subscription or watch.
+     *
+     * @param startsFeed whether no other peer is following the stream or table
+     */
+    public static long subscriptionBytes(int segments, boolean startsFeed) {
+        return SUBSCRIPTION_BYTES
+                + segments * POSITION_BYTES_PER_SEGMENT
+                + (startsFeed ? FEED_BYTES + segments * FEED_BYTES_PER_SEGMENT : 0);
+    }
 }

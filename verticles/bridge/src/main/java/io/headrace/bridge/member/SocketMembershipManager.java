@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
@@ -13,12 +15,15 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
@@ -26,11 +31,19 @@ public final class SocketMembershipManager {
     /** Identifies a reader in a group. Groups have scoped names, like streams. */
     public record Reader(StreamName group, String name) {}
 
+    // Once an owner has used half of its share, its further members get small buffers, so that it can have many more.
+    private static final int SMALL_PENDING_BYTES = 64 << 10;
+    private static final int SMALL_BATCH_BYTES = 16 << 10;
+
     private final HeadraceClient client;
     private final Context context;
     private final LargeEventFetcher largeEvents;
+    private final MemoryLimiter state;
+    private final Set<MemoryLimiter.Reservation> reservations = new HashSet<>();
 
-    public SocketMembershipManager(HeadraceClient client, Context context, LargeEventFetcher largeEvents) {
+    public SocketMembershipManager(
+            HeadraceClient client, Context context, LargeEventFetcher largeEvents, MemoryLimiter state) {
+        this.state = state;
         this.client = client;
         this.context = context;
         this.largeEvents = largeEvents;
@@ -85,14 +98,29 @@ public final class SocketMembershipManager {
             Consumer<StreamName> checkStream,
             long permits,
             Runnable endHandler) {
+        BudgetOwner owner = ConnectionOwner.of(peer.channel());
+        boolean isAmple = state.hasAmpleCapacity(owner);
+        int pendingBytes = isAmple ? SocketMembership.MAX_PENDING_BYTES : SMALL_PENDING_BYTES;
+        int batchBytes = isAmple ? peer.batchBytes() : SMALL_BATCH_BYTES;
         GroupReader<byte[]> groupReader = group(reader)
                 .reader(reader.name, Serializers.bytes())
-                .with(EventFlow.readerOptions(peer.batchBytes()))
-                .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, SocketMembership.MAX_PENDING_BYTES));
+                .with(EventFlow.readerOptions(batchBytes))
+                .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, pendingBytes));
+        MemoryLimiter.Reservation memory = state.reserve(owner, pendingBytes + 4L * batchBytes);
+        reservations.add(memory);
         SocketMembership member = new SocketMembership(
-                id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), endHandler);
+                id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), () -> {
+                    reservations.remove(memory);
+                    memory.release();
+                    endHandler.run();
+                });
         member.join(groupReader.deliveries(), permits);
         return member;
+    }
+
+    /** Frees the memory of the remaining members, because the timers of their grace periods end with the event loop. */
+    public void close() {
+        reservations.forEach(MemoryLimiter.Reservation::release);
     }
 
     private ReaderGroup group(Reader reader) {

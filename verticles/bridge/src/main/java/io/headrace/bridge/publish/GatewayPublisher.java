@@ -36,6 +36,12 @@ public final class GatewayPublisher {
     /** Approximate memory overhead per event, for intermediate objects and the response. */
     public static final int EVENT_OVERHEAD = 512;
 
+    /**
+     * The extra in-flight bytes of a write that takes round trips of its own, because it opens a producer or expects a
+     * position. A stream's writer runs the latter one at a time, so an owner's share must be a small part of that queue.
+     */
+    public static final int SLOW_WRITE_BYTES = 256 << 10;
+
     private static final long MAX_CACHE_BYTES = 32L << 20;
 
     private final HeadraceClient client;

@@ -1,13 +1,18 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.table;
 
+import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.PeerSubscription;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.client.TableChange;
+import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableKey;
 import io.headrace.client.TableName;
 import io.headrace.client.TablePosition;
 import io.headrace.client.TableRange;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers the selected entries of a table and their changes to one sink, subject to permits and backpressure. At most one
  * batch is in flight. See the package description for how it chooses its source.
  */
-public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner {
+public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client {
     /** The size limit of a batch. A larger change needs a reservation. */
     static final int BATCH_BYTES = 32 << 10;
 
@@ -48,6 +53,7 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner 
     private final WatchHub hub;
     private final WatchRequest request;
     private final WatchSink sink;
+    private final MemoryLimiter.Reservation memory;
 
     private State state = State.WAITING;
     private TableRange range = TableRange.all();
@@ -76,11 +82,12 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner 
         this.request = request;
         this.sink = sink;
         this.position = request.position();
+        this.memory = hub.state.reserve(owner(), PeerLimits.SUBSCRIPTION_BYTES);
     }
 
     /** Starts the watch. The future completes when the sink has been told the outcome. */
     public Future<?> start() {
-        return hub.lookUp(request.table()).map(request.selection()::rangeIn).andThen(found -> {
+        return hub.lookUp(request.table()).map(this::prepare).andThen(found -> {
             if (found.failed()) {
                 fail(found.cause());
             } else if (state != State.CLOSED) {
@@ -89,6 +96,14 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner 
                 restart();
             }
         });
+    }
+
+    /** The watch that starts a feed pays for its reads. */
+    private TableRange prepare(TableConfiguration table) {
+        if (state != State.CLOSED) {
+            memory.resize(PeerLimits.subscriptionBytes(table.partitions(), !hub.hasFeed(request.table())));
+        }
+        return request.selection().rangeIn(table);
     }
 
     @Override
@@ -100,6 +115,7 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner 
     @Override
     public void cancel() {
         leaveSource(State.CLOSED);
+        memory.release();
     }
 
     /** Ends the watch with an error, unless it has already ended. */
@@ -131,6 +147,11 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Owner 
     private void restart() {
         leaveSource(State.SUSPENDED);
         pump();
+    }
+
+    @Override
+    public BudgetOwner owner() {
+        return ConnectionOwner.of(sink.channel());
     }
 
     @Override

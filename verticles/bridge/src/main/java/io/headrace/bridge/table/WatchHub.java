@@ -2,6 +2,7 @@
 package io.headrace.bridge.table;
 
 import io.headrace.bridge.flow.FeedLoop;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.TableConfiguration;
@@ -23,6 +24,7 @@ public final class WatchHub {
     final FeedLoop loop;
     final ReaderScheduler readers;
     final UnsentBytesLimiter largeValues;
+    final MemoryLimiter state;
 
     private final ByteBudget bufferBudget;
     private final Map<TableName, TableFeed> feeds = new HashMap<>();
@@ -36,21 +38,24 @@ public final class WatchHub {
      * @param readers admits the snapshots and other reads for a single watch
      * @param bufferBudget limits the buffers of the feeds
      * @param largeValues limits the unsent copies of values that exceed a batch
+     * @param state limits the watches themselves
      */
     public WatchHub(
             WatchSource source,
             FeedLoop loop,
             ReaderScheduler readers,
             ByteBudget bufferBudget,
-            UnsentBytesLimiter largeValues) {
+            UnsentBytesLimiter largeValues,
+            MemoryLimiter state) {
         this.source = source;
         this.loop = loop;
         this.readers = readers;
         this.bufferBudget = bufferBudget;
         this.largeValues = largeValues;
+        this.state = state;
     }
 
-    /** Creates a watch that has no permits and has not started. */
+    /** Creates a watch that has no permits and has not started. Throws as {@link MemoryLimiter#reserve} does. */
     public PeerWatch create(WatchRequest request, WatchSink sink) {
         return new PeerWatch(this, request, sink);
     }
@@ -70,6 +75,10 @@ public final class WatchHub {
 
     private Future<TableConfiguration> joinLookup(TableName table) {
         return lookups.computeIfAbsent(table, name -> source.configuration(name).andThen(done -> lookups.remove(name)));
+    }
+
+    boolean hasFeed(TableName table) {
+        return feeds.containsKey(table);
     }
 
     /** Returns the feed of a table, and starts it unless it is running. */

@@ -3,6 +3,7 @@ package io.headrace.bridge.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.TableName;
@@ -170,13 +171,20 @@ final class WatchHubTest {
     }
 
     private final class Gateway {
-        final ReaderScheduler readers = new ReaderScheduler(table, READERS * PeerWatch.READER_BYTES);
+        final ReaderScheduler readers =
+                new ReaderScheduler(table, new ByteBudget(2 * READERS * PeerWatch.READER_BYTES));
         final ByteBudget buffers;
         final WatchHub hub;
 
         Gateway(long bufferBytes) {
             buffers = new ByteBudget(bufferBytes);
-            hub = new WatchHub(table, table, readers, buffers, new UnsentBytesLimiter(new ByteBudget(1)));
+            hub = new WatchHub(
+                    table,
+                    table,
+                    readers,
+                    buffers,
+                    new UnsentBytesLimiter(new ByteBudget(1)),
+                    MemoryLimiter.unlimited());
         }
     }
 

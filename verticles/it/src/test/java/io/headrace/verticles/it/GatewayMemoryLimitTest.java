@@ -73,7 +73,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     void listen() throws Exception {
         client = HeadraceClient.connect(server.controller());
         DataOptions options =
-                new DataOptions(BUDGET_BYTES, BUDGET_BYTES, 1 << 20, 1, 20_000, Set.of(), InstantSource.system());
+                new DataOptions(BUDGET_BYTES, BUDGET_BYTES, 1 << 20, 20_000, Set.of(), InstantSource.system());
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);

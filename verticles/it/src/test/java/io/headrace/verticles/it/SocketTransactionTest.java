@@ -134,9 +134,12 @@ final class SocketTransactionTest extends GatewayTest {
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             assertThat(peer.send(messageWithStream("resume", resumed)).nextJson())
                     .isEqualTo(transactionMessage("resumed", resumed));
-            for (int open = 1; open < 64; open++) {
-                begin(peer, 60);
-            }
+            JsonObject begin = message("begin", "b").put("stream", scope + "/a");
+            JsonObject response;
+            do {
+                response = peer.send(begin).nextJson();
+            } while (response.getString("op").equals("begun"));
+            assertThat(response.getString("detail")).contains("has used its share");
             // A resume that is rejected by the transaction limit must not renew the lease.
             assertThat(peer.send(messageWithStream("resume", abandoned))
                             .nextJson()

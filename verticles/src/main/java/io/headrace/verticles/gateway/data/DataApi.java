@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.member.SocketMembershipManager;
 import io.headrace.bridge.protocol.SocketFormat;
@@ -16,6 +17,7 @@ import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HeartbeatParameter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.gateway.http.ApiSpecRoutes;
 import io.headrace.verticles.gateway.http.DeadLetterRoutes;
 import io.headrace.verticles.gateway.http.EventRoutes;
@@ -26,6 +28,7 @@ import io.headrace.verticles.gateway.http.SegmentRoutes;
 import io.headrace.verticles.gateway.http.StreamMaintenanceRoutes;
 import io.headrace.verticles.gateway.http.TableRoutes;
 import io.headrace.verticles.gateway.read.GatewayReader;
+import io.headrace.verticles.gateway.socket.LoopWorkLimiter;
 import io.headrace.verticles.gateway.socket.SocketAccessFilter;
 import io.headrace.verticles.gateway.socket.SocketEnvironment;
 import io.headrace.verticles.gateway.socket.SocketPeer;
@@ -67,29 +70,43 @@ public final class DataApi implements SocketEnvironment {
     private final GatewayReader reader;
     private final ProducerDispatcher producers;
     private final SocketMembershipManager memberships;
+    private final RequestAdmission admission;
+    private final LoopWorkLimiter work;
+    private final MemoryLimiter state;
+
+    /** Limits pages and table values. */
+    private final UnsentBytesLimiter responses;
+
     private final ByteBudget budget;
 
-    /**
-     * Separate budget for partially received large WebSocket messages, so that slow senders delay only other large
-     * messages.
-     */
+    /** Separate budget for partially received bodies and large messages, so that slow senders do not delay small messages. */
     private final ByteBudget receiveBudget;
 
     private final Set<SocketSession> sessions = new HashSet<>();
     private boolean isShuttingDown;
 
-    private DataApi(Context context, HeadraceClient client, GatewayResources node, HttpAuthHandler auth) {
-        this.auth = auth;
+    private DataApi(Context context, HeadraceClient client, GatewayResources node, ApiRouter router) {
+        this.auth = router.auth();
+        this.admission = router.admission();
+        this.state = node.state;
         this.client = client;
         this.context = context;
-        this.options = node.instanceOptions();
+        this.options = node.options();
         this.publisher = new GatewayPublisher(
                 client, context, options.maxBytesInFlight(), GatewayPublisher.cacheBytes(node.instances()));
         this.largeEvents = new LargeEventFetcher(
                 client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
-        this.reader = new GatewayReader(client, context, largeEvents, options.maxBytesInFlight());
+        this.reader = new GatewayReader(
+                client,
+                context,
+                largeEvents,
+                new ByteBudget(options.maxBytesInFlight() / 2),
+                new ByteBudget(options.maxBytesInFlight() / 4),
+                state);
+        this.work = new LoopWorkLimiter(reader);
+        this.responses = new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight()));
         this.producers = node.producers(client, context);
-        this.memberships = new SocketMembershipManager(client, context, largeEvents);
+        this.memberships = new SocketMembershipManager(client, context, largeEvents, state);
         this.budget = new ByteBudget(options.maxBytesInFlight());
         this.receiveBudget = new ByteBudget(options.maxBytesInFlight() / 2);
     }
@@ -107,7 +124,7 @@ public final class DataApi implements SocketEnvironment {
 
     /** Registers the routes for one of several gateway instances. */
     public static DataApi mount(ApiRouter router, Vertx vertx, HeadraceClient client, GatewayResources node) {
-        DataApi api = new DataApi(vertx.getOrCreateContext(), client, node, router.auth());
+        DataApi api = new DataApi(vertx.getOrCreateContext(), client, node, router);
         DataOptions options = api.options;
         router.onShutdown(api::shutDown);
         router.filter("/v1/*", RequestPathValidator::check);
@@ -115,13 +132,15 @@ public final class DataApi implements SocketEnvironment {
                 .handler(api.auth::authenticateUpgrade)
                 .handler(HttpAuthHandler::admitUpgrade)
                 .handler(api::upgrade);
-        RequestBodyReader bodyReader = new RequestBodyReader(api.budget, options.maxMessageBytes());
-        new EventRoutes(api.auth, api.publisher, api.producers, api.reader, bodyReader, options).mount(router);
+        RequestBodyReader bodyReader = new RequestBodyReader(api.receiveBudget, api.budget, options.maxMessageBytes());
+        new EventRoutes(api.auth, api.publisher, api.producers, api.reader, bodyReader, api.responses, options)
+                .mount(router);
         new SegmentRoutes(client, api.context, options.clock()).mount(router);
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
-        new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, node.replayPermits).mount(router);
+        new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, api.responses, node.replayPermits)
+                .mount(router);
         new GroupRoutes(client, api.context, bodyReader, options.clock()).mount(router);
-        new TableRoutes(client, api.context, bodyReader, api.reader.watches(), options).mount(router);
+        new TableRoutes(client, api.context, bodyReader, api.responses, api.reader.watches(), options).mount(router);
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);
         return api;
@@ -155,7 +174,10 @@ public final class DataApi implements SocketEnvironment {
                     open.forEach(SocketSession::sendCloseFrame);
                     return null;
                 })
-                .andThen(closed -> reader.close());
+                .andThen(closed -> {
+                    reader.close();
+                    memberships.close();
+                });
     }
 
     private void upgrade(RoutingContext request) {
@@ -185,7 +207,12 @@ public final class DataApi implements SocketEnvironment {
     private void startSession(ServerWebSocket socket, Channel channel, Principal principal, long heartbeatMillis) {
         SocketSession session = new SocketSession(socket, channel, this, principal);
         sessions.add(session);
-        session.closed().onComplete(closed -> sessions.remove(session));
+        session.closed().onComplete(closed -> {
+            sessions.remove(session);
+            if (sessions.isEmpty()) {
+                work.startRound();
+            }
+        });
         session.start(heartbeatMillis);
         if (isShuttingDown) {
             session.shutDown();
@@ -208,18 +235,32 @@ public final class DataApi implements SocketEnvironment {
     }
 
     @Override
+    public RequestAdmission admission() {
+        return admission;
+    }
+
+    @Override
+    public LoopWorkLimiter work() {
+        return work;
+    }
+
+    @Override
+    public MemoryLimiter state() {
+        return state;
+    }
+
+    @Override
     public HttpAuthHandler auth() {
         return auth;
     }
 
     @Override
     public SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
-        return new SocketSubscriptionHandler(
-                peer, access, context, client, reader, memberships, options.maxSubscriptions());
+        return new SocketSubscriptionHandler(peer, access, context, client, reader, memberships);
     }
 
     @Override
     public SocketPublishHandler newPublishHandler(SocketPeer peer, SocketAccessFilter access) {
-        return new SocketPublishHandler(peer, access, context, publisher, producers, budget);
+        return new SocketPublishHandler(peer, access, context, publisher, producers, budget, state);
     }
 }

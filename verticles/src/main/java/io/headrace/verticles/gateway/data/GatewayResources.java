@@ -1,34 +1,41 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.data;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.HeadraceClient;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.http.DeadLetterRoutes;
 import io.vertx.core.Context;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/** Divides a node's data API limits among its gateway instances, and holds the state that they share. Thread-safe. */
+/** Determines the number of a node's gateway instances, and holds the state that they share. Thread-safe. */
 public final class GatewayResources {
-    /** With more instances, the share of each would admit too few catch-up readers and large messages. */
     private static final int MAX_INSTANCES = 16;
 
-    final Semaphore replayPermits = new Semaphore(DeadLetterRoutes.MAX_CONCURRENT_REPLAYS);
+    /** Each instance has budgets of a fixed size, because smaller ones could not be shared between owners. */
+    private static final long HEAP_PER_INSTANCE = 256 << 20;
+
+    final ByteBudget replayPermits = new ByteBudget(DeadLetterRoutes.MAX_CONCURRENT_REPLAYS);
+    final MemoryLimiter state = new MemoryLimiter(
+            "subscriptions, group members, producers and transactions",
+            new ByteBudget(Runtime.getRuntime().maxMemory() / 4));
 
     private final DataOptions options;
     private final int instances;
     private @Nullable ProducerDispatcher producers;
 
-    /** @param options the limits for the whole node */
+    /** @param options the limits for each instance */
     public GatewayResources(DataOptions options, int cores) {
         this.options = options;
-        long affordable = options.maxBytesInFlight() / 2 / options.maxMessageBytes();
+        long affordable = Math.round((double) Runtime.getRuntime().maxMemory()
+                / Math.max(HEAP_PER_INSTANCE, 16L * options.maxMessageBytes()));
         this.instances = (int) Math.max(1, Math.min(Math.min(cores, MAX_INSTANCES), affordable));
     }
 
-    /** Returns the number of instances: one per core up to 16, provided that each can receive the largest message. */
+    /** Returns the number of instances: one per core up to 16, provided that the heap has room for their budgets. */
     public int instances() {
         return instances;
     }
@@ -36,20 +43,13 @@ public final class GatewayResources {
     /** Returns an instance's access to the producers. The first instance to start runs the registry. */
     synchronized ProducerDispatcher producers(HeadraceClient client, Context loop) {
         if (producers == null) {
-            producers =
-                    new ProducerDispatcher(new ProducerRegistry(client, loop, options.maxBytesInFlight()), loop, loop);
+            producers = new ProducerDispatcher(
+                    new ProducerRegistry(client, loop, instances * options.maxBytesInFlight()), loop, loop);
         }
         return producers.forLoop(loop);
     }
 
-    DataOptions instanceOptions() {
-        return new DataOptions(
-                options.maxMessageBytes(),
-                options.maxBytesInFlight() / instances,
-                options.maxConnectionBytes(),
-                options.maxSubscriptions(),
-                options.pingMillis(),
-                options.origins(),
-                options.clock());
+    DataOptions options() {
+        return options;
     }
 }

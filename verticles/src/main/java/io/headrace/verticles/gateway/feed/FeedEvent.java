@@ -15,6 +15,9 @@ public final class FeedEvent {
     /** The approximate size of the objects that represent one event. */
     private static final int OVERHEAD_BYTES = 320;
 
+    /** What a header adds to its stored size, in memory and in JSON. */
+    private static final long HEADER_BYTES = 32;
+
     private final Event<byte[]> event;
     private final long segment;
     private final Map<EventEncoding, byte[]> encodings = new EnumMap<>(EventEncoding.class);
@@ -65,7 +68,11 @@ public final class FeedEvent {
 
     /** Estimates the memory for the event and one encoding. */
     long memoryBytes() {
-        return OVERHEAD_BYTES + (isLarge() ? 0 : 2L * event.pointer().length());
+        return OVERHEAD_BYTES
+                + (isLarge()
+                        ? 0
+                        : 2L * event.pointer().length()
+                                + HEADER_BYTES * event.headers().size());
     }
 
     /** Returns a new cursor at the reader's position after this event. */

@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway.feed;
 
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.StreamCursor;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
@@ -37,8 +38,15 @@ public interface FeedSink {
     /** Sends the current batch. The future completes successfully when it has been written or the connection has closed. */
     Future<Void> flush();
 
-    /** Returns a future that completes when the peer's quota allows another batch. */
-    Future<Void> awaitQuota();
+    /** Returns the owner of the subscription's memory and readers. */
+    BudgetOwner owner();
+
+    /**
+     * Returns a future that completes when the peer's quota allows another batch.
+     *
+     * @param scannedBytes the size of the events that were read only for this peer since the last call, but not sent
+     */
+    Future<Void> awaitQuota(long scannedBytes);
 
     /**
      * Fetches a large event once memory is available for it.

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.PeerSubscription;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.client.DamagedDataException;
@@ -10,8 +12,10 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventFilter;
 import io.headrace.formats.KeyFilter;
+import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.StreamCursor;
 import io.reactivex.rxjava3.core.Flowable;
@@ -26,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers one stream to one sink, each event once and in order for its key, subject to permits and backpressure. At most
  * one batch is in flight. See the package description for how it chooses its source.
  */
-public final class FeedSubscription implements PeerSubscription, ReaderScheduler.Owner {
+public final class FeedSubscription implements PeerSubscription, ReaderScheduler.Client {
     /** A batch ends once it reaches this size. */
     static final int BATCH_BYTES = 32 << 10;
 
@@ -60,6 +64,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     private final StreamName stream;
     private final EventFilter filter;
     private final FeedSink sink;
+    private final MemoryLimiter.Reservation memory;
     private final SubscriberPosition position = new SubscriberPosition();
 
     private State state = State.RESOLVING;
@@ -74,6 +79,9 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     private long permits;
     private long openedMillis;
     private long progressMillis;
+
+    /** The size of the events that this subscription's own reader has filtered out of the current batch. */
+    private long scannedBytes;
 
     /** Whether a batch is being built or sent. */
     private boolean isBusy;
@@ -94,6 +102,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         this.stream = stream;
         this.filter = filter;
         this.sink = sink;
+        this.memory = hub.state.reserve(sink.owner(), PeerLimits.SUBSCRIPTION_BYTES);
     }
 
     /**
@@ -122,7 +131,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         hasSuppliedPosition = position.isKnown();
         Promise<Void> started = Promise.promise();
         hub.lookUpTail(stream, found -> {
-            if (found.succeeded() && state != State.CLOSED) {
+            if (found.succeeded() && state != State.CLOSED && reserveMemory(found.result())) {
                 if (from instanceof ReadFrom.Latest) {
                     position.moveTo(found.result());
                 }
@@ -134,6 +143,17 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         return started.future();
     }
 
+    /** Fails the subscription if its owner cannot afford it. The one that starts a feed pays for its reads. */
+    private boolean reserveMemory(StreamCursor end) {
+        try {
+            memory.resize(PeerLimits.subscriptionBytes(end.size(), hub.feedOf(stream) == null));
+            return true;
+        } catch (ProblemException e) {
+            fail(e);
+            return false;
+        }
+    }
+
     @Override
     public void permit(long count) {
         permits = permits + count < 0 ? Long.MAX_VALUE : permits + count;
@@ -143,6 +163,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     @Override
     public void cancel() {
         leaveSource(State.CLOSED);
+        memory.release();
     }
 
     public boolean isClosed() {
@@ -248,6 +269,11 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     }
 
     @Override
+    public BudgetOwner owner() {
+        return sink.owner();
+    }
+
+    @Override
     public StreamName resource() {
         return stream;
     }
@@ -338,7 +364,8 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
             isBusy = true;
             reportProgress(source);
             checkCaughtUp();
-            sendBatch().onComplete(sent -> sink.awaitQuota().onComplete(granted -> onBatchSent()));
+            scannedBytes = 0;
+            sendBatch().onComplete(sent -> sink.awaitQuota(scannedBytes).onComplete(granted -> onBatchSent()));
         } else if (state == State.SUSPENDED && !isBlocked()) {
             resolve();
         }
@@ -446,6 +473,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         hasRetried = false;
         if (!filter.test(event.event())) {
             hasUnreportedProgress = true;
+            scannedBytes += state == State.SHARING ? 0 : event.event().pointer().length();
             return 0;
         }
         permits--;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.table.WatchHub;
@@ -30,6 +31,8 @@ public final class SubscriptionHub {
 
     private static final long READER_BYTES_PER_SEGMENT = 2 << 10;
 
+    final MemoryLimiter state;
+
     private final FeedEnvironment environment;
     private final ByteBudget bufferBudget;
     private final ReaderScheduler readers;
@@ -48,20 +51,22 @@ public final class SubscriptionHub {
     /**
      * Creates a hub without subscriptions.
      *
-     * @param maxBytes the memory for events, half of it for the feeds' buffers and half for individual readers
+     * @param readerBudget limits the individual readers; the feeds' buffers may use the same amount again
+     * @param state limits the subscriptions themselves
      */
-    public SubscriptionHub(FeedEnvironment environment, long maxBytes) {
+    public SubscriptionHub(FeedEnvironment environment, ByteBudget readerBudget, MemoryLimiter state) {
         this.environment = environment;
-        this.bufferBudget = new ByteBudget(maxBytes / 2);
-        this.readers = new ReaderScheduler(environment, maxBytes / 2);
+        this.state = state;
+        this.bufferBudget = new ByteBudget(readerBudget.limit());
+        this.readers = new ReaderScheduler(environment, readerBudget);
     }
 
     /** Creates a hub for table watches that shares this hub's budgets. */
     public WatchHub newWatchHub(WatchSource source, UnsentBytesLimiter largeValues) {
-        return new WatchHub(source, environment, readers, bufferBudget, largeValues);
+        return new WatchHub(source, environment, readers, bufferBudget, largeValues, state);
     }
 
-    /** Creates a subscription that has no permits and has not started. */
+    /** Creates a subscription that has no permits and has not started. Throws as {@link MemoryLimiter#reserve} does. */
     public FeedSubscription create(StreamName stream, EventFilter filter, FeedSink sink) {
         return new FeedSubscription(this, environment, stream, filter, sink);
     }

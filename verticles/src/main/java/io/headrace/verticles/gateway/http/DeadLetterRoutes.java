@@ -4,12 +4,14 @@ package io.headrace.verticles.gateway.http;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
 import io.headrace.client.admin.DeadLetterStream;
 import io.headrace.client.admin.DeadLetterStream.ReplayResult;
 import io.headrace.client.admin.ReplayOptions;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
@@ -24,7 +26,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 
 /** HTTP routes that list and replay dead letters. Confined to the gateway's event loop. */
@@ -36,21 +37,24 @@ public final class DeadLetterRoutes {
     /** Letters are written one at a time, and a request must finish within a minute. */
     private static final int MAX_REPLAYED = 1_000;
 
-    /** Each replay holds a reader's buffers outside the gateway's budgets. */
-    public static final int MAX_CONCURRENT_REPLAYS = 2;
+    /** Each replay holds a reader's buffers outside the gateway's other budgets. One owner may run half of these. */
+    public static final int MAX_CONCURRENT_REPLAYS = 4;
 
     private final HeadraceClient client;
     private final Context loop;
     private final LargeEventFetcher largeEvents;
     private final RequestBodyReader bodyReader;
-    private final Semaphore replayPermits;
+    private final UnsentBytesLimiter responses;
+    private final ByteBudget replayPermits;
 
     public DeadLetterRoutes(
             HeadraceClient client,
             Context loop,
             LargeEventFetcher largeEvents,
             RequestBodyReader bodyReader,
-            Semaphore replayPermits) {
+            UnsentBytesLimiter responses,
+            ByteBudget replayPermits) {
+        this.responses = responses;
         this.replayPermits = replayPermits;
         this.client = client;
         this.loop = loop;
@@ -71,6 +75,7 @@ public final class DeadLetterRoutes {
                 .start(
                         null,
                         client.deadLetters(EventRoutes.stream(context)).pending(EventFlow.DEFAULT_READER_OPTIONS),
+                        responses,
                         largeEvents);
     }
 
@@ -131,13 +136,14 @@ public final class DeadLetterRoutes {
     }
 
     private Future<JsonObject> run(RoutingContext context, Single<JsonObject> operation) {
-        if (!replayPermits.tryAcquire()) {
+        ByteBudget share = replayPermits.shareOf(HttpAuthHandler.ownerOf(context));
+        if (!share.tryReserve(1)) {
             throw new ProblemException(
-                    429, "this server is already running " + MAX_CONCURRENT_REPLAYS + " replays; retry later");
+                    429,
+                    HttpAuthHandler.ownerOf(context) + " has used its share of the node's " + MAX_CONCURRENT_REPLAYS
+                            + " concurrent replays; retry when one has ended");
         }
-
-        Future<JsonObject> done =
-                RxFutureAdapter.toFuture(loop, operation).onComplete(ended -> replayPermits.release());
+        Future<JsonObject> done = RxFutureAdapter.toFuture(loop, operation).onComplete(ended -> share.release(1));
         return HttpAuthHandler.auditChange(context, done);
     }
 }

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway.http;
 
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
@@ -15,12 +16,15 @@ import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.gateway.read.ReadStart.PageBounds;
+import io.headrace.verticles.gateway.read.ScanMeter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -37,6 +41,12 @@ import org.jspecify.annotations.Nullable;
 final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     /** A page ends once it reaches this size. */
     private static final int MAX_CHARACTERS = 1 << 20;
+
+    /** As JSON objects, headers take about twenty times the characters that they count for. */
+    private static final int MAX_HEADERS = 10_000;
+
+    /** The approximate memory of a full page and its reader. */
+    private static final long PAGE_BYTES = 2 << 20;
 
     // A filter could otherwise scan an entire stream for one page.
     private static final long MAX_SCANNED_BYTES = 16 << 20;
@@ -58,6 +68,7 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private record Row(EventPointer pointer, JsonObject json) {}
 
     private final RoutingContext request;
+    private final ScanMeter meter;
     private final int limit;
     private final EventFilter filter;
     private final boolean isCompact;
@@ -65,11 +76,21 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private @Nullable Timing timing;
     private @Nullable PageBounds bounds;
     private boolean isResponding;
+    private boolean isSending;
     private @Nullable String start;
     private @Nullable Event<byte[]> last;
     private long characters;
     private long scannedBytes;
     private int scannedEvents;
+    private int headers;
+
+    /** The size of the rejected events that have not been charged to the quota. */
+    private long unchargedBytes;
+
+    /** Completes when the page has been passed to the socket, or abandoned. */
+    private final Promise<Void> finished = Promise.promise();
+
+    private UnsentBytesLimiter.@Nullable Reservation reservation;
 
     /** Creates an unfiltered page with a position for each event. */
     EventPage(RoutingContext request, int limit) {
@@ -82,6 +103,7 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
      */
     EventPage(RoutingContext request, int limit, EventFilter filter, boolean isCompact) {
         this.request = request;
+        this.meter = new ScanMeter(request.vertx(), channel());
         this.limit = limit;
         this.filter = filter;
         this.isCompact = isCompact;
@@ -97,15 +119,39 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         bounds = newBounds;
     }
 
-    /** @param from the start position, or null if the events are not contiguous, so that no position continues the page */
-    void start(@Nullable String from, Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
-        if (request.response().closed()) {
-            return;
-        }
+    /**
+     * Reads the page once its owner has capacity for it.
+     *
+     * @param from the start position, or null if the events are not contiguous, so that no position continues the page
+     * @param responses must not be the limiter of {@code largeEvents}, which the page waits for while it holds capacity
+     */
+    void start(
+            @Nullable String from,
+            Flowable<Event<byte[]>> source,
+            UnsentBytesLimiter responses,
+            LargeEventFetcher largeEvents) {
         start = from;
+        RequestAdmission.endTurn(request);
+        var unused = responses.send(channel(), PAGE_BYTES, reserved -> {
+            if (RequestAdmission.isAbandoned(request)) {
+                return Future.succeededFuture();
+            }
+            reservation = reserved;
+            read(source, largeEvents);
+            return finished.future();
+        });
+    }
+
+    private void read(Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {
         EventFlow<Entry> flow = new EventFlow<>(request.vertx().getOrCreateContext(), largeEvents, this);
         // Runs when the response ends or the peer disconnects.
-        request.addEndHandler(ended -> flow.cancel());
+        request.addEndHandler(ended -> {
+            flow.cancel();
+            // Otherwise, send is about to pass the reservation on to the write.
+            if (!isSending) {
+                finished.tryComplete();
+            }
+        });
         flow.permit(filter.acceptsAll() ? limit : MAX_SCANNED_EVENTS);
         flow.start(source, event -> new Entry(event, filter.test(event) ? encode(event) : null));
     }
@@ -135,7 +181,17 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
 
     @Override
     public Future<Void> awaitQuota() {
-        return QuotaManager.awaitOutbound(channel());
+        if (isResponding) {
+            return Future.succeededFuture();
+        }
+        return meter.charge(takeUncharged())
+                .compose(mayContinue -> mayContinue ? Future.succeededFuture() : respond(false));
+    }
+
+    private long takeUncharged() {
+        long bytes = unchargedBytes;
+        unchargedBytes = 0;
+        return bytes;
     }
 
     @Override
@@ -160,9 +216,13 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         if (entry.json != null) {
             events.add(new Row(entry.event.pointer(), entry.json));
             characters += lengthOf(entry);
+            headers += entry.event.headers().size();
+        } else {
+            unchargedBytes += entry.event.pointer().length();
         }
         boolean isComplete = events.size() == limit
                 || characters >= MAX_CHARACTERS
+                || headers >= MAX_HEADERS
                 || scannedBytes >= MAX_SCANNED_BYTES
                 || scannedEvents == MAX_SCANNED_EVENTS;
         return isComplete ? respond(false) : Future.succeededFuture();
@@ -188,6 +248,7 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
             return Future.succeededFuture();
         }
         isResponding = true;
+        QuotaManager.recordScanned(channel(), takeUncharged());
         return timing == null
                 ? send(isCaughtUp)
                 : applyTimes(timing)
@@ -222,7 +283,16 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         } else {
             page.put("isComplete", isCaughtUp);
         }
-        return HttpResponses.json(request.request(), 200, page);
+        String json = page.encodePrettily();
+        // The connection keeps this object for as long as the peer does not read.
+        events.clear();
+        isSending = true;
+        try {
+            Future<Void> written = HttpResponses.json(request.request(), 200, json);
+            return reservation == null ? written : reservation.trackWrite(json.length(), written);
+        } finally {
+            finished.tryComplete();
+        }
     }
 
     /**

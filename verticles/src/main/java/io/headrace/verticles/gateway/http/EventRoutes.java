@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
+import io.headrace.bridge.flow.PeerLimits;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.bridge.publish.ProducerRegistry;
@@ -41,6 +43,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
 
 /** HTTP routes that publish events and read them from a given position. */
 public final class EventRoutes {
@@ -48,6 +51,10 @@ public final class EventRoutes {
 
     private static final int MAX_EVENTS = 1_000;
     private static final int DEFAULT_EVENTS = 100;
+
+    /** The ratio of decoded to encoded size for envelopes that consist of empty headers. */
+    private static final int ENVELOPE_FACTOR = 5;
+
     private static final List<String> KEY_PARAMETERS =
             List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
@@ -56,6 +63,7 @@ public final class EventRoutes {
     private final ProducerDispatcher producers;
     private final GatewayReader reader;
     private final RequestBodyReader bodyReader;
+    private final UnsentBytesLimiter responses;
     private final DataOptions options;
 
     public EventRoutes(
@@ -64,12 +72,14 @@ public final class EventRoutes {
             ProducerDispatcher producers,
             GatewayReader reader,
             RequestBodyReader bodyReader,
+            UnsentBytesLimiter responses,
             DataOptions options) {
         this.auth = auth;
         this.publisher = publisher;
         this.producers = producers;
         this.reader = reader;
         this.bodyReader = bodyReader;
+        this.responses = responses;
         this.options = options;
     }
 
@@ -105,12 +115,16 @@ public final class EventRoutes {
         StreamCreator creator = auth.creatorFor(context);
         RecordParser parser = parser(context);
         BatchTarget target = target(context, stream, creator);
-        return isNdjson(context)
-                ? bodyReader.read(
+        return bodyReader.read(
+                context,
+                overhead(
                         context,
-                        NdjsonPublisher.LINES_PER_BATCH,
-                        body -> NdjsonPublisher.publish(publisher, stream, creator, target, parser, body.getBytes()))
-                : bodyReader.read(context, body -> target.publish(0, parseSingle(parser, body.getBytes())));
+                        context.queryParams().contains("producer")
+                                ? GatewayPublisher.SLOW_WRITE_BYTES
+                                : PeerLimits.CALL_BYTES),
+                body -> isNdjson(context)
+                        ? NdjsonPublisher.publish(publisher, stream, creator, target, parser, body.getBytes())
+                        : target.publish(0, parseSingle(parser, body.getBytes())));
     }
 
     private Future<JsonObject> publishConditionally(RoutingContext context) {
@@ -121,14 +135,23 @@ public final class EventRoutes {
                 ExpectedPosition.parse(stream(context), QueryParameters.get(context, ExpectedPosition.FIELD, ""));
         StreamCreator creator = auth.creatorFor(context);
         RecordParser parser = parser(context);
-        return isNdjson(context)
-                ? bodyReader.read(
-                        context,
-                        NdjsonPublisher.LINES_PER_BATCH,
-                        body -> publisher.publishAt(
-                                expected, creator, NdjsonPublisher.parseBatch(parser, body.getBytes())))
-                : bodyReader.read(
-                        context, body -> publisher.publishAt(expected, creator, parseSingle(parser, body.getBytes())));
+        return bodyReader.read(
+                context,
+                overhead(context, GatewayPublisher.SLOW_WRITE_BYTES),
+                body -> publisher.publishAt(
+                        expected,
+                        creator,
+                        isNdjson(context)
+                                ? NdjsonPublisher.parseBatch(parser, body.getBytes())
+                                : parseSingle(parser, body.getBytes())));
+    }
+
+    /** Estimates the decoded size of a body, which has at most one event for every two bytes. */
+    private static IntToLongFunction overhead(RoutingContext context, long fixedBytes) {
+        long events = isNdjson(context) ? NdjsonPublisher.LINES_PER_BATCH : 1;
+        long factor = usesEnvelope(context) ? ENVELOPE_FACTOR : 1;
+        return length ->
+                fixedBytes + factor * length + Math.min(events, length / 2 + 1) * GatewayPublisher.EVENT_OVERHEAD;
     }
 
     private static boolean isNdjson(RoutingContext context) {
@@ -277,7 +300,7 @@ public final class EventRoutes {
             page.setTiming(new EventPage.Timing(
                     pointers -> reader.receiveTimes(request.stream(), pointers), showsTimes, isLast));
         }
-        reader.resolvePage(request)
+        reader.resolvePage(page.channel(), request)
                 .onSuccess(start -> {
                     if (start instanceof ReadStart.SearchStopped stopped) {
                         page.sendEmpty(stopped.continuation().formatSearch());
@@ -288,6 +311,7 @@ public final class EventRoutes {
                                         ? StreamCursor.of(cut.cut()).toString()
                                         : from,
                                 reader.readPage(request.stream(), request.filter(), bounds),
+                                responses,
                                 reader.largeEvents());
                     }
                 })

@@ -1,19 +1,21 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
-import io.headrace.bridge.publish.GatewayPublisher;
+import io.headrace.bridge.flow.PeerLimits;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
-import io.headrace.verticles.vertx.Channels;
-import io.netty.channel.ChannelConfig;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.RequestAdmission;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 
-/** Reads request bodies under a memory budget. */
+/** Reads request bodies within their owner's share of two memory budgets. */
 public final class RequestBodyReader {
     private static final int BODY_TIMEOUT_MILLIS = 10_000;
 
@@ -32,17 +34,22 @@ public final class RequestBodyReader {
     private final long bodyTimeoutMillis;
     private final long reserveTimeoutMillis;
 
-    public RequestBodyReader(ByteBudget budget, int maxBytes) {
-        this(budget, maxBytes, BODY_TIMEOUT_MILLIS, RESERVE_TIMEOUT_MILLIS);
+    public RequestBodyReader(ByteBudget receiveBudget, ByteBudget budget, int maxBytes) {
+        this(receiveBudget, budget, maxBytes, BODY_TIMEOUT_MILLIS, RESERVE_TIMEOUT_MILLIS);
     }
 
     /**
      * @param bodyTimeoutMillis the timeout for receiving a body once capacity is reserved
      * @param reserveTimeoutMillis the timeout for each of the two reservations: to receive the body and to process it
      */
-    RequestBodyReader(ByteBudget budget, int maxBytes, long bodyTimeoutMillis, long reserveTimeoutMillis) {
+    RequestBodyReader(
+            ByteBudget receiveBudget,
+            ByteBudget budget,
+            int maxBytes,
+            long bodyTimeoutMillis,
+            long reserveTimeoutMillis) {
         this.budget = budget;
-        this.receiveBudget = new ByteBudget(budget.limit() / 2);
+        this.receiveBudget = receiveBudget;
         this.maxBytes = maxBytes;
         this.bodyTimeoutMillis = bodyTimeoutMillis;
         this.reserveTimeoutMillis = reserveTimeoutMillis;
@@ -50,21 +57,26 @@ public final class RequestBodyReader {
 
     /** Reserves capacity for a request body, reads the body, and releases the capacity when the handler completes. */
     <T> Future<T> read(RoutingContext context, Function<Buffer, Future<T>> handler) {
-        return read(context, 1, handler);
+        return read(context, length -> PeerLimits.CALL_BYTES, handler);
     }
 
-    /** @param events the maximum number of events that the handler keeps in flight; capped at one per two body bytes */
-    <T> Future<T> read(RoutingContext context, int events, Function<Buffer, Future<T>> handler) {
+    /** @param overhead maps the length of the body to the further bytes that the handler keeps in flight */
+    <T> Future<T> read(RoutingContext context, IntToLongFunction overhead, Function<Buffer, Future<T>> handler) {
         int length = contentLength(context.request());
-        long bytes = length + (long) Math.min(events, length / 2 + 1) * GatewayPublisher.EVENT_OVERHEAD;
+        BudgetOwner owner = HttpAuthHandler.ownerOf(context);
+        ByteBudget receiving = receiveBudget.shareOf(owner);
+        ByteBudget handling = budget.shareOf(owner);
+        long received = Math.min(length, receiving.maxRequest());
+        long bytes = Math.min(length + overhead.applyAsLong(length), handling.maxRequest());
         context.request().pause();
-        return reserve(receiveBudget, bytes, context)
-                .compose(reserved -> readBody(context).onFailure(failure -> receiveBudget.release(bytes)))
-                .compose(body -> reserve(budget, bytes, context)
-                        .onComplete(reserved -> receiveBudget.release(bytes))
+        RequestAdmission.endTurn(context);
+        return reserve(receiving, received, context)
+                .compose(reserved -> readBody(context).onFailure(failure -> receiving.release(received)))
+                .compose(body -> reserve(handling, bytes, context)
+                        .onComplete(reserved -> receiving.release(received))
                         .map(body))
                 .compose(body ->
-                        Future.succeededFuture(body).compose(handler).onComplete(result -> budget.release(bytes)));
+                        Future.succeededFuture(body).compose(handler).onComplete(result -> handling.release(bytes)));
     }
 
     private Future<Void> reserve(ByteBudget source, long bytes, RoutingContext context) {
@@ -77,31 +89,17 @@ public final class RequestBodyReader {
                 context.response().putHeader("Connection", "close");
                 context.request().resume();
                 source.cancel(bytes, granted);
-                reserved.fail(new ProblemException(503, "server is busy; retry later"));
+                reserved.fail(new ProblemException(
+                        503,
+                        HttpAuthHandler.ownerOf(context) + " has waited " + reserveTimeoutMillis
+                                + " ms for its share of the memory for request bodies (" + (source.limit() >> 10)
+                                + " KiB); retry when earlier requests have completed"));
             });
             // A pending timer would keep the request and its body in memory.
             reserved.future().onComplete(done -> context.vertx().cancelTimer(timer));
-            stopReading(context, reserved.future());
+            RequestAdmission.stopReading(context, reserved.future());
         }
         return reserved.future();
-    }
-
-    /**
-     * Disables socket reads until capacity is available. Vert.x would otherwise read several hundred KiB of a paused
-     * request.
-     *
-     * <p>Vert.x disables reads itself while pipelined requests are queued, and resumes after handling them. In that
-     * case the socket is left alone: if reads were re-enabled here, Vert.x would never disable them again. The check
-     * runs in a later task because Vert.x decides only after processing the data just read.
-     */
-    private static void stopReading(RoutingContext context, Future<Void> reservation) {
-        ChannelConfig socket = Channels.of(context.request().connection()).config();
-        context.vertx().runOnContext(nothing -> {
-            if (!reservation.isComplete() && socket.isAutoRead()) {
-                socket.setAutoRead(false);
-                reservation.onComplete(reserved -> socket.setAutoRead(true));
-            }
-        });
     }
 
     private int contentLength(HttpServerRequest request) {

@@ -63,6 +63,8 @@ abstract class ServerSentEventResponse {
 
     /** Starts the keep-alives, and ties a subscription to the backpressure and lifetime of this response. */
     final void bind(PeerSubscription subscription, long pingMillis) {
+        // First, so that an invalid parameter also frees the subscription.
+        request.addEndHandler(ended -> subscription.cancel());
         long heartbeatMillis = HeartbeatParameter.intervalMillis(request);
         long timer = heartbeatMillis == 0
                 ? request.vertx().setPeriodic(pingMillis, id -> sendKeepAlive(":\n\n"))
@@ -72,7 +74,6 @@ abstract class ServerSentEventResponse {
         request.addEndHandler(ended -> {
             request.vertx().cancelTimer(timer);
             request.vertx().cancelTimer(startTimer);
-            subscription.cancel();
         });
         subscription.permit(Long.MAX_VALUE);
     }

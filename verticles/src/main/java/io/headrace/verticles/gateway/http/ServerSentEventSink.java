@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ProblemException;
@@ -12,6 +14,7 @@ import io.headrace.verticles.gateway.feed.FeedEvent;
 import io.headrace.verticles.gateway.feed.FeedSink;
 import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.headrace.verticles.gateway.read.GatewayReader;
+import io.headrace.verticles.quota.QuotaManager;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -62,7 +65,7 @@ final class ServerSentEventSink extends ServerSentEventResponse implements FeedS
         ServerSentEventSink sink = new ServerSentEventSink(request, read, reader);
         FeedSubscription subscription = reader.create(read, sink);
         sink.bind(subscription, pingMillis);
-        var unused = reader.start(read, subscription);
+        var unused = reader.start(sink.channel(), read, subscription);
     }
 
     @Override
@@ -104,6 +107,19 @@ final class ServerSentEventSink extends ServerSentEventResponse implements FeedS
     void send(String text) {
         batch.appendString(text);
         var unused = flush();
+    }
+
+    @Override
+    public BudgetOwner owner() {
+        return ConnectionOwner.of(channel());
+    }
+
+    @Override
+    public Future<Void> awaitQuota(long scannedBytes) {
+        if (scannedBytes > 0) {
+            QuotaManager.recordScanned(channel(), scannedBytes);
+        }
+        return awaitQuota();
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.headrace.formats.EventJson;
 import io.headrace.formats.ProblemException;
 import io.headrace.verticles.gateway.QueryParameters;
 import io.headrace.verticles.gateway.TableParameters;
+import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -40,6 +41,11 @@ record TablePage(TableSelection selection, @Nullable TableKey after, int limit, 
 
     /** Number of maximum-size entries that a partition returns per request. */
     private static final int MAX_LARGEST_ENTRIES = 3;
+
+    /** A scan buffers entries of every partition, so larger tables are scanned for keys, and the values fetched one by one. */
+    private static final int MAX_SCANNED_PARTITIONS = 8;
+
+    private static final int CONCURRENT_FETCHES = 8;
 
     static TablePage of(RoutingContext context) {
         return new TablePage(
@@ -82,7 +88,10 @@ record TablePage(TableSelection selection, @Nullable TableKey after, int limit, 
      * Returns the peak memory needed to read this page. The client buffers entries from every partition to merge them.
      */
     long maxBytes(int partitions) {
-        return MAX_PAGE_BYTES + MAX_ENTRY_BYTES + MAX_ENTRY_BYTES * partitions * Math.min(limit, MAX_LARGEST_ENTRIES);
+        int buffered = partitions > MAX_SCANNED_PARTITIONS
+                ? CONCURRENT_FETCHES
+                : partitions * Math.min(limit, MAX_LARGEST_ENTRIES);
+        return MAX_PAGE_BYTES + MAX_ENTRY_BYTES * (1 + buffered);
     }
 
     Single<JsonObject> read(KeyValueTable<TableKey, byte[]> table, TableConfiguration settings) {
@@ -92,10 +101,14 @@ record TablePage(TableSelection selection, @Nullable TableKey after, int limit, 
         ByteBuffer begin = last != null && Arrays.compareUnsigned(toArray(last.primary()), toArray(range.from())) > 0
                 ? last.primary()
                 : range.from();
-        return table.entries(new TableRange.Primaries(begin, range.to()))
-                .filter(entry -> last == null || compare(entry.key(), last) > 0)
-                // Bounds demand, and therefore the client's read-ahead.
-                .take(limit)
+        TableRange rest = new TableRange.Primaries(begin, range.to());
+        Flowable<TableEntry<TableKey, byte[]>> entries = settings.partitions() > MAX_SCANNED_PARTITIONS
+                ? table.keys(rest)
+                        .filter(key -> last == null || compare(key, last) > 0)
+                        .concatMapEager(key -> table.get(key).toFlowable(), CONCURRENT_FETCHES, 1)
+                : table.entries(rest).filter(entry -> last == null || compare(entry.key(), last) > 0);
+        // The limit bounds demand, and therefore the client's read-ahead.
+        return entries.take(limit)
                 .takeUntil(new PageLimiter(limit)::isFullWith)
                 .toList()
                 .map(this::page);

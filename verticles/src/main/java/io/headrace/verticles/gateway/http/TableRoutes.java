@@ -18,7 +18,6 @@ import io.headrace.client.TableKey;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TableVersion;
-import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
@@ -27,6 +26,7 @@ import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.gateway.TableParameters;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
@@ -68,7 +68,7 @@ public final class TableRoutes {
     /** Capacity reserved for a value until its length is known; about the maximum value size. */
     private static final int VALUE_BYTES = 1 << 20;
 
-    /** Page read timeout. An unresponsive table can delay the pages of other tables for this long. */
+    /** Page read timeout. An unresponsive table can delay the same owner's other reads for this long. */
     private static final int PAGE_TIMEOUT_SECONDS = 10;
 
     /** Maximum number of tables with cached segment metadata. */
@@ -81,12 +81,7 @@ public final class TableRoutes {
     private final Context loop;
     private final RequestBodyReader bodyReader;
 
-    /** Budget for unsent values. */
-    private final UnsentBytesLimiter values;
-
-    /** Budget for unsent pages. Separate because one page can exhaust it, which should delay only other pages. */
-    private final UnsentBytesLimiter pages;
-
+    private final UnsentBytesLimiter responses;
     private final WatchHub watches;
     private final long pingMillis;
 
@@ -96,15 +91,18 @@ public final class TableRoutes {
     private final Map<TableName, OpenTable> open = new LinkedHashMap<>(16, 0.75f, true);
 
     public TableRoutes(
-            HeadraceClient client, Context loop, RequestBodyReader bodyReader, WatchHub watches, DataOptions options) {
-        long valueBytes = options.maxBytesInFlight() / 2;
+            HeadraceClient client,
+            Context loop,
+            RequestBodyReader bodyReader,
+            UnsentBytesLimiter responses,
+            WatchHub watches,
+            DataOptions options) {
         this.watches = watches;
         this.pingMillis = options.pingMillis();
         this.client = client;
         this.loop = loop;
         this.bodyReader = bodyReader;
-        this.values = new UnsentBytesLimiter(new ByteBudget(valueBytes));
-        this.pages = new UnsentBytesLimiter(new ByteBudget(valueBytes / 2));
+        this.responses = responses;
     }
 
     public void mount(ApiRouter router) {
@@ -251,7 +249,6 @@ public final class TableRoutes {
         return RxFutureAdapter.toFuture(loop, client.administration().configuration(table(context)))
                 .compose(settings -> respondWithReservation(
                         context,
-                        pages,
                         page.maxBytes(settings.partitions()),
                         page.read(openTable(context).stored(), settings)
                                 .timeout(PAGE_TIMEOUT_SECONDS, TimeUnit.SECONDS, timedOut),
@@ -265,14 +262,12 @@ public final class TableRoutes {
      * @param responder sends the response; its future completes when the response has been written
      */
     private <T> Future<Void> respondWithReservation(
-            RoutingContext context,
-            UnsentBytesLimiter unsent,
-            long bytes,
-            Single<T> lookup,
-            Function<T, Future<Void>> responder) {
+            RoutingContext context, long bytes, Single<T> lookup, Function<T, Future<Void>> responder) {
+
         Channel peer = Channels.of(context.request().connection());
-        return unsent.send(peer, bytes, reservation -> {
-            if (!peer.isActive()) {
+        RequestAdmission.endTurn(context);
+        return responses.send(peer, bytes, reservation -> {
+            if (RequestAdmission.isAbandoned(context)) {
                 return Future.succeededFuture();
             }
             return RxFutureAdapter.toFuture(loop, lookup).compose(result -> {
@@ -287,7 +282,6 @@ public final class TableRoutes {
                 openTable(context).padded().get(key(context)).map(Optional::of).defaultIfEmpty(Optional.empty());
         return respondWithReservation(
                 context,
-                values,
                 VALUE_BYTES,
                 lookup,
                 entry -> entry.isPresent() ? sendValue(context, entry.get()) : sendAbsence(context));

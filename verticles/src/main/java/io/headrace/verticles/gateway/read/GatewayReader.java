@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.read;
 import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.table.WatchHub;
 import io.headrace.bridge.table.WatchSource;
@@ -18,6 +19,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.EventFilter;
 import io.headrace.formats.KeyFilter;
@@ -31,16 +33,18 @@ import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.headrace.verticles.gateway.feed.SubscriptionHub;
 import io.headrace.verticles.gateway.read.ReadStart.PageBounds;
 import io.headrace.verticles.gateway.read.ReadStart.SearchStopped;
+import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.VertxInternals;
+import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads for the pages, subscriptions and table watches of one event loop, to which it is confined. */
@@ -48,25 +52,29 @@ public final class GatewayReader implements FeedEnvironment {
     /** The approximate memory of a search for the last events. */
     private static final long SEARCH_BYTES = 1 << 20;
 
-    /** The limit on running and waiting searches, which can outlive their connections. */
-    private static final int MAX_SEARCHES = 1_024;
-
-    /** Makes searches take turns when many subscribers connect at once. */
-    private final ByteBudget searchBudget = new ByteBudget(8 * SEARCH_BYTES);
-
     private final HeadraceClient client;
     private final Context context;
     private final LargeEventFetcher largeEvents;
+    private final ByteBudget searchBudget;
     private final SubscriptionHub hub;
     private final WatchHub watches;
-    private int searches;
 
-    /** @param maxBytes see {@link SubscriptionHub} */
-    public GatewayReader(HeadraceClient client, Context context, LargeEventFetcher largeEvents, long maxBytes) {
+    /**
+     * @param readerBudget see {@link SubscriptionHub}
+     * @param searchBudget limits the searches for the last events
+     */
+    public GatewayReader(
+            HeadraceClient client,
+            Context context,
+            LargeEventFetcher largeEvents,
+            ByteBudget readerBudget,
+            ByteBudget searchBudget,
+            MemoryLimiter state) {
         this.client = client;
         this.context = context;
         this.largeEvents = largeEvents;
-        this.hub = new SubscriptionHub(this, maxBytes);
+        this.searchBudget = searchBudget;
+        this.hub = new SubscriptionHub(this, readerBudget, state);
         this.watches = hub.newWatchHub(WatchSource.of(client, context), largeEvents.limiter());
     }
 
@@ -93,16 +101,16 @@ public final class GatewayReader implements FeedEnvironment {
      * Starts a subscription. The future completes when its sink has been told the outcome, or after the first part of a long
      * search. In both cases, later writes do not affect the start.
      */
-    public Future<Void> start(ReadRequest request, FeedSubscription subscription) {
+    public Future<Void> start(Channel peer, ReadRequest request, FeedSubscription subscription) {
         Future<Void> started = request.last() > 0
-                ? startAtLast(request, subscription)
+                ? startAtLast(peer, request, subscription)
                 : resolve(request).compose(subscription::start);
         return started.onFailure(subscription::fail);
     }
 
     /** A stopped search continues behind the waiting ones, for as long as the subscriber stays. */
-    private Future<Void> startAtLast(ReadRequest request, FeedSubscription subscription) {
-        return findLast(request).compose(outcome -> {
+    private Future<Void> startAtLast(Channel peer, ReadRequest request, FeedSubscription subscription) {
+        return findLast(peer, request).compose(outcome -> {
             if (outcome instanceof PageBounds found) {
                 return subscription.start(
                         found.start(),
@@ -111,7 +119,8 @@ public final class GatewayReader implements FeedEnvironment {
                                 : null);
             }
             if (outcome instanceof SearchStopped stopped && !subscription.isClosed()) {
-                var unused = start(stopped.continuation(), subscription);
+                var unused = QuotaManager.awaitOutbound(peer)
+                        .compose(granted -> start(peer, stopped.continuation(), subscription));
             }
             return Future.succeededFuture();
         });
@@ -133,40 +142,40 @@ public final class GatewayReader implements FeedEnvironment {
                         : Future.succeededFuture(request.from()));
     }
 
-    public Future<ReadStart> resolvePage(ReadRequest request) {
+    public Future<ReadStart> resolvePage(Channel peer, ReadRequest request) {
         return request.last() > 0
-                ? findLast(request)
+                ? findLast(peer, request)
                 : resolve(request).compose(start -> tail(request.stream())
                         .map(tail -> new PageBounds(
                                 start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail, List.of())));
     }
 
-    private Future<ReadStart> findLast(ReadRequest request) {
-        if (searches == MAX_SEARCHES) {
-            return Future.failedFuture(new ProblemException(
-                    503, "limit of " + MAX_SEARCHES + " pending searches for the last events reached; retry later"));
-        }
-        searches++;
-        Promise<Void> admitted = Promise.promise();
-        searchBudget.reserve(SEARCH_BYTES, admitted::complete);
-        return admitted.future()
-                .compose(reserved -> checkFilter(request))
-                .compose(checked -> tail(request.stream()))
-                .compose(tail -> {
-                    LastEventsSearch search = new LastEventsSearch(
-                            client.administration(),
-                            reader(request.stream(), ReadFrom.earliest(), request.filter()),
-                            request,
-                            tail,
-                            event -> Single.create(result -> execute(() -> fetchMetadata(event)
-                                    .onSuccess(result::onSuccess)
-                                    .onFailure(result::tryOnError))));
-                    return RxFutureAdapter.toFuture(context, search.run());
-                })
-                .andThen(done -> {
-                    searches--;
-                    searchBudget.release(SEARCH_BYTES);
-                });
+    private Future<ReadStart> findLast(Channel peer, ReadRequest request) {
+        BudgetOwner owner = ConnectionOwner.of(peer);
+        ByteBudget share = searchBudget.shareOf(owner);
+        return ConnectionOwner.reserve(peer, share, SEARCH_BYTES)
+                .compose(isReserved -> isReserved
+                        ? search(request, owner, new ScanMeter(context.owner(), peer))
+                                .andThen(done -> share.release(SEARCH_BYTES))
+                        : Future.failedFuture(ProblemException.badRequest("connection was closed")));
+    }
+
+    private Future<ReadStart> search(ReadRequest request, BudgetOwner owner, ScanMeter meter) {
+        return checkFilter(request).compose(checked -> tail(request.stream())).compose(tail -> {
+            LastEventsSearch search = new LastEventsSearch(
+                    client.administration(),
+                    reader(request.stream(), ReadFrom.earliest(), request.filter()),
+                    request,
+                    tail,
+                    event -> onLoop(() -> largeEvents.fetchMetadata(owner, event)),
+                    bytes -> onLoop(() -> meter.charge(bytes)));
+            return RxFutureAdapter.toFuture(context, search.run());
+        });
+    }
+
+    private <T> Single<T> onLoop(Supplier<Future<T>> task) {
+        return Single.create(
+                result -> execute(() -> task.get().onSuccess(result::onSuccess).onFailure(result::tryOnError)));
     }
 
     /** See {@link ReceiveTimeLookup#of}. */

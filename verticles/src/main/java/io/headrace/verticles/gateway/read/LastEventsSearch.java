@@ -34,6 +34,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -101,6 +102,7 @@ final class LastEventsSearch {
     private final ReadRequest request;
     private final SearchProgress progress;
     private final Function<Event<byte[]>, Single<Event<byte[]>>> metadataFetcher;
+    private final LongFunction<Single<Boolean>> meter;
     private final StreamName stream;
     private final StreamCut tail;
 
@@ -117,24 +119,28 @@ final class LastEventsSearch {
 
     private int missing;
     private long scannedBytes;
+    private boolean mayScan = true;
     private boolean isStopped;
 
     /**
      * @param reader starts at the head of the stream
      * @param tail the current end of the stream
      * @param metadataFetcher fetches the key and headers of a large event
+     * @param meter see {@link ScanMeter#charge}
      */
     LastEventsSearch(
             Administration admin,
             EventReader<byte[]> reader,
             ReadRequest request,
             StreamCut tail,
-            Function<Event<byte[]>, Single<Event<byte[]>>> metadataFetcher) {
+            Function<Event<byte[]>, Single<Event<byte[]>>> metadataFetcher,
+            LongFunction<Single<Boolean>> meter) {
         this.admin = admin;
         this.reader = reader;
         this.request = request;
         this.progress = Objects.requireNonNullElse(request.progress(), new SearchProgress(tail, Map.of(), Map.of()));
         this.metadataFetcher = metadataFetcher;
+        this.meter = meter;
         this.stream = request.stream();
         this.tail = tail;
         this.missing = request.last();
@@ -202,7 +208,7 @@ final class LastEventsSearch {
     /** Selects the newest remaining event, scans the piece that contains it, or ends the search. */
     private Completable step() {
         SegmentScan scan = newestFirst.poll();
-        if (scan == null || missing == 0 || (scan.candidates.isEmpty() && scannedBytes >= MAX_SCANNED_BYTES)) {
+        if (scan == null || missing == 0 || (scan.candidates.isEmpty() && !mayScan)) {
             isStopped = scan != null && missing > 0;
             newestFirst.clear();
         } else if (scan.candidates.isEmpty()) {
@@ -235,7 +241,9 @@ final class LastEventsSearch {
                 .flatMap(pointers -> ReceiveTimeLookup.of(admin, stream, pointers)
                         .doOnSuccess(times -> pointers.forEach(pointer -> scan.candidates.addFirst(
                                 new Candidate(pointer, times.getOrDefault(pointer, Instant.EPOCH))))))
-                .flatMapCompletable(times -> lookUpTimes(List.of(scan)));
+                .flatMap(times -> meter.apply(piece.length()))
+                .doOnSuccess(isAllowed -> mayScan = isAllowed && scannedBytes < MAX_SCANNED_BYTES)
+                .flatMapCompletable(isAllowed -> lookUpTimes(List.of(scan)));
     }
 
     /** The key and headers of a large event are unknown until it is fetched. Omits damage that an operator has skipped. */

@@ -16,6 +16,7 @@ import java.util.List;
  */
 final class RequestSequencer {
     private static final int MAX_DEFERRED_BYTES = 64 << 10;
+    private static final int REQUEST_OVERHEAD_BYTES = 192;
 
     private record Request(SocketOp op, String id, int bytes, Runnable handler) {}
 
@@ -33,14 +34,19 @@ final class RequestSequencer {
         this.onProgress = onProgress;
     }
 
-    /** Runs a request's handler now, or defers it. */
-    void submit(SocketOp op, String id, int bytes, Runnable handler) {
-        if (isUnblocked(op, id) && (deferred.isEmpty() || mayOvertake(op, id))) {
-            handler.run();
-        } else {
-            deferred.add(new Request(op, id, bytes, handler));
-            deferredBytes += bytes;
-        }
+    /** Returns whether a request can run now. Otherwise, the caller must {@link #defer} it. */
+    boolean admits(SocketOp op, String id) {
+        return isUnblocked(op, id) && (deferred.isEmpty() || mayOvertake(op, id));
+    }
+
+    void defer(SocketOp op, String id, int bytes, Runnable handler) {
+        deferred.add(new Request(op, id, bytes, handler));
+        deferredBytes += bytes;
+    }
+
+    /** Returns the approximate memory of the deferred requests. */
+    long memoryBytes() {
+        return deferredBytes + (long) deferred.size() * REQUEST_OVERHEAD_BYTES;
     }
 
     private boolean isUnblocked(SocketOp op, String id) {
@@ -79,9 +85,10 @@ final class RequestSequencer {
         });
     }
 
-    void trackOpening(String id, Future<?> response) {
+    /** Returns {@code response}. */
+    Future<?> trackOpening(String id, Future<?> response) {
         opening.add(id);
-        response.onComplete(done -> {
+        return response.onComplete(done -> {
             opening.remove(id);
             onProgress.run();
         });

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.bridge.publish.ProducerRegistry;
@@ -37,12 +38,18 @@ public final class SocketAccessFilter {
     /** The actions of a message that refers only to state that this connection was authorized to create. */
     private static final List<Action> FOLLOW_UP = List.of(Operation.USE_API.onServer());
 
-    /** Bounds the memory and the revocation checks of one connection. */
+    /** Bounds the revocation checks of one connection. */
     private static final int MAX_ACTIONS = 10_000;
+
+    /** The approximate memory of an action, excluding its names. */
+    private static final int ACTION_BYTES = 256;
 
     private final HttpAuthHandler auth;
     private final Origin origin;
     private final Set<Action> usedActions = new HashSet<>();
+    private final MemoryLimiter state;
+    private final List<MemoryLimiter.Reservation> reservations = new ArrayList<>(0);
+    private boolean isClosed;
     private Principal principal;
     private volatile StreamCreator creator;
     private Runnable cancelWatch = () -> {};
@@ -50,7 +57,8 @@ public final class SocketAccessFilter {
     /** Null unless the connection is being watched. */
     private @Nullable Consumer<SocketCloseReason> onAccessLost;
 
-    SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin) {
+    SocketAccessFilter(HttpAuthHandler auth, Principal principal, Origin origin, MemoryLimiter state) {
+        this.state = state;
         this.auth = auth;
         this.principal = principal;
         this.origin = origin;
@@ -186,29 +194,35 @@ public final class SocketAccessFilter {
 
     private void check(SocketOp op, Action action) {
         auth.require(origin, principal, op.text() + " on a WebSocket", action);
-        // Every publish is authorized and leaves nothing running, so publishing to many streams need not exhaust the
-        // limit.
-        if ((op == SocketOp.PUBLISH || op == SocketOp.PRODUCER) && usedActions.size() >= MAX_ACTIONS / 2) {
-            return;
-        }
         if (auth.isEnabled() && action.operation().requiresPermission()) {
-            remember(Authorizer.extendToGrant(principal, action));
+            remember(op, Authorizer.extendToGrant(principal, action));
         }
     }
 
-    private void remember(Action action) {
-        if (!usedActions.contains(action)) {
+    private void remember(SocketOp op, Action action) {
+        if (!isClosed && !usedActions.contains(action)) {
+            // Every publish is authorized and leaves nothing running, so many streams need not exhaust a limit.
+            if ((op == SocketOp.PUBLISH || op == SocketOp.PRODUCER)
+                    && (usedActions.size() >= MAX_ACTIONS / 2
+                            || !state.hasAmpleCapacity(principal.owner(origin.address())))) {
+                return;
+            }
             if (usedActions.size() >= MAX_ACTIONS) {
                 throw new ProblemException(
                         429,
                         "this connection has used " + MAX_ACTIONS + " different permissions; open another connection");
             }
+            reservations.add(state.reserve(
+                    principal.owner(origin.address()),
+                    ACTION_BYTES + action.scope().length() + action.name().length()));
             usedActions.add(action);
         }
     }
 
     void close() {
         onAccessLost = null;
+        isClosed = true;
+        reservations.forEach(MemoryLimiter.Reservation::release);
         cancelWatch.run();
     }
 }

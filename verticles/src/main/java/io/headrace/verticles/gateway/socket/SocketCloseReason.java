@@ -21,6 +21,9 @@ record SocketCloseReason(int code, String text) {
     static final SocketCloseReason SHUTDOWN = new SocketCloseReason(1012, "server is shutting down; reconnect");
     static final SocketCloseReason OVERLOADED =
             new SocketCloseReason(1013, "cannot admit this connection now; reconnect later");
+    static final SocketCloseReason INPUT_LIMIT = new SocketCloseReason(
+            1013,
+            "this user has used its share of the memory for pending requests; reconnect in a second, and use fewer connections");
     static final SocketCloseReason UNAUTHENTICATED =
             new SocketCloseReason(4401, "authentication is required; send an authenticate message first");
     static final SocketCloseReason EXPIRED = new SocketCloseReason(

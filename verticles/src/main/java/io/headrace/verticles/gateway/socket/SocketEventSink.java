@@ -1,10 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ReadRequest;
@@ -12,6 +14,7 @@ import io.headrace.formats.StreamCursor;
 import io.headrace.verticles.gateway.feed.FeedEvent;
 import io.headrace.verticles.gateway.feed.FeedSink;
 import io.headrace.verticles.gateway.read.GatewayReader;
+import io.headrace.verticles.quota.QuotaManager;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class SocketEventSink implements FeedSink {
     private static final byte[] BATCH_END = {']', '}'};
 
-    /** The approximate size of the fields that describe an event in a binary batch. */
+    /** The approximate size of the fields that describe an event or a header in a binary batch. */
     private static final int BINARY_METADATA_BYTES = 64;
 
     private final String id;
@@ -84,7 +87,8 @@ final class SocketEventSink implements FeedSink {
     public int add(FeedEvent event, StreamCursor after) {
         if (isBatched && peer.format() == SocketFormat.BINARY) {
             binaryBatch.add(event.event());
-            return BINARY_METADATA_BYTES + event.event().pointer().length();
+            return BINARY_METADATA_BYTES * (1 + event.event().headers().size())
+                    + event.event().pointer().length();
         }
         if (isBatched) {
             byte[] encoded = event.encoded(EventEncoding.JSON);
@@ -136,7 +140,16 @@ final class SocketEventSink implements FeedSink {
     }
 
     @Override
-    public Future<Void> awaitQuota() {
+    public BudgetOwner owner() {
+        return ConnectionOwner.of(peer.channel());
+    }
+
+    @Override
+    public Future<Void> awaitQuota(long scannedBytes) {
+        if (scannedBytes > 0) {
+            QuotaManager.recordScanned(peer.channel(), scannedBytes);
+        }
+
         return peer.awaitQuota();
     }
 

@@ -1,11 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -34,8 +36,17 @@ public interface SocketPeer extends MemberPeer {
     /** Adjusts the number of published bytes in flight. A negative value releases bytes. */
     void addInFlight(long bytes);
 
-    /** Sets whether a message is waiting for the shared budget. Message handling is suspended while it waits. */
-    void setAwaitingCapacity(boolean isWaiting);
+    /**
+     * Suspends message handling while a message is waiting for the shared budget.
+     *
+     * @param bytes the decoded size of the message, or 0 once it has been admitted
+     */
+    void setAwaitingCapacity(long bytes);
+
+    /** Returns the owner of the connection's next reservations. */
+    default BudgetOwner owner() {
+        return ConnectionOwner.of(channel());
+    }
 
     /** Counts a controller call as in-flight bytes until it completes. */
     default <T> Future<T> trackCall(Future<T> call) {

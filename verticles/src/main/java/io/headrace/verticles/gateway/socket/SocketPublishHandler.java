@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
@@ -27,8 +28,11 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,14 +42,21 @@ import java.util.function.Supplier;
 
 /** Publishes the plain, producer-sequenced and transactional events of one WebSocket. */
 public final class SocketPublishHandler implements ProducerRegistry.Owner {
-    /** Maximum number of producers per connection. */
-    private static final int MAX_PRODUCERS = 64;
+    /** A connection keeps its claims on this many ephemeral producers. */
+    private static final int MAX_EPHEMERAL_PRODUCERS = 64;
+
+    /** The approximate memory of a claim, excluding the writer, which the registry can close. */
+    private static final int CLAIM_BYTES = 1 << 10;
+
+    /** The approximate size of the objects of a decoded header. */
+    private static final int HEADER_BYTES = 64;
 
     private final SocketPeer peer;
     private final SocketAccessFilter access;
     private final GatewayPublisher publisher;
     private final ProducerDispatcher producers;
     private final ByteBudget budget;
+    private final MemoryLimiter state;
     private final SocketTransactionHandler transactions;
     private final Vertx vertx;
     private final FlushBatcher responses;
@@ -53,8 +64,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     /** The writes of single events that have been admitted during the current socket read. */
     private final Deque<Runnable> collected = new ArrayDeque<>(0);
 
-    /** Least recently used first. */
-    private final Set<Name> claimed = new LinkedHashSet<>();
+    private final Map<Name, MemoryLimiter.Reservation> claimed = new HashMap<>();
+
+    /** The claimed producers that are ephemeral, least recently used first. */
+    private final Set<Name> ephemeral = new LinkedHashSet<>();
 
     /** Claimed producers that another connection has taken over. Updated on the registry's event loop. */
     private final Set<Name> takenOver = ConcurrentHashMap.newKeySet();
@@ -65,15 +78,17 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             Context context,
             GatewayPublisher publisher,
             ProducerDispatcher producers,
-            ByteBudget budget) {
+            ByteBudget budget,
+            MemoryLimiter state) {
         this.peer = peer;
         this.access = access;
         this.publisher = publisher;
         this.producers = producers;
         this.budget = budget;
+        this.state = state;
         this.vertx = context.owner();
         this.responses = FlushBatcher.install(peer.channel());
-        this.transactions = new SocketTransactionHandler(peer, context, publisher);
+        this.transactions = new SocketTransactionHandler(peer, context, publisher, state);
     }
 
     SocketTransactionHandler transactions() {
@@ -95,10 +110,24 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private Future<?> publishConditionally(String id, SocketMessage message, int messageBytes) {
         ExpectedPosition expected = message.expectedPosition();
         List<StreamRecord<byte[]>> events = message.isBatch() ? message.records() : List.of(message.record());
-        int bytes = messageBytes + (events.size() - 1) * GatewayPublisher.EVENT_OVERHEAD;
-        return store(id, bytes + setupBytes(expected.stream()), () -> publisher
-                .publishAt(expected, creator(), events)
-                .map(result -> SocketMessage.response("published", id).mergeIn(result)));
+        int bytes = decodedBytes(messageBytes, events);
+        return store(
+                id,
+                bytes + setupBytes(expected.stream()),
+                GatewayPublisher.SLOW_WRITE_BYTES,
+                this::startAfterCollected,
+                () -> publisher
+                        .publishAt(expected, creator(), events)
+                        .map(result -> SocketMessage.response("published", id).mergeIn(result)));
+    }
+
+    /** Omits the overhead of the first event, which is added for every message. */
+    private static int decodedBytes(int messageBytes, List<StreamRecord<byte[]>> events) {
+        int bytes = messageBytes - GatewayPublisher.EVENT_OVERHEAD;
+        for (StreamRecord<byte[]> event : events) {
+            bytes += GatewayPublisher.EVENT_OVERHEAD + event.headers().size() * HEADER_BYTES;
+        }
+        return bytes;
     }
 
     /** A small event for another stream needs a writer and controller calls, which must also count as in flight. */
@@ -109,8 +138,8 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private Future<?> publishBatch(String id, SocketMessage message, int messageBytes) {
         List<StreamRecord<byte[]>> events = message.records();
         boolean wantsLocations = message.wantsLocations();
-        // The overhead of the first event is added for every message.
-        int bytes = messageBytes + (events.size() - 1) * GatewayPublisher.EVENT_OVERHEAD;
+
+        int bytes = decodedBytes(messageBytes, events);
         JsonObject response = SocketMessage.response("published", id);
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
@@ -121,10 +150,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                     .map(response.put("events", events.size())));
         } else if (message.hasProducer()) {
             long first = message.sequence();
-            Name name = claim(access.producerOf(message));
-            return store(id, bytes, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
-                    .map(results -> PublishResult.numbered(first, results)
-                            .addTo(wantsLocations ? withLocations(response, results) : response)));
+            Name name = access.producerOf(message);
+            return storeNumbered(
+                    id, bytes, name, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
+                            .map(results -> PublishResult.numbered(first, results)
+                                    .addTo(wantsLocations ? withLocations(response, results) : response)));
         } else {
             StreamName stream = message.stream();
             return store(id, bytes + setupBytes(stream), () -> publisher
@@ -142,11 +172,12 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         return response.put("locations", locations);
     }
 
-    private Future<?> publishSingle(String id, SocketMessage message, int bytes) {
+    private Future<?> publishSingle(String id, SocketMessage message, int messageBytes) {
         if (message.wantsLocations()) {
             throw ProblemException.badField("locations", "requires a batch in events");
         }
         StreamRecord<byte[]> event = message.record();
+        int bytes = decodedBytes(messageBytes, List.of(event));
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
@@ -154,11 +185,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                     .publish(transaction, event)
                     .map(SocketMessage.response("published", id)));
         } else if (message.hasProducer()) {
-            Name name = claim(access.producerOf(message));
-            return publishNumbered(id, bytes, name, message.sequence(), event);
+            return publishNumbered(id, bytes, access.producerOf(message), message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            return store(id, bytes + setupBytes(stream), this::collect, () -> publisher
+            return store(id, bytes + setupBytes(stream), 0, this::collect, () -> publisher
                     .publish(stream, creator(), event)
                     .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
         }
@@ -166,8 +196,9 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     private Future<?> publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
-        return store(id, bytes, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
-                .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
+        return storeNumbered(
+                id, bytes, name, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
+                        .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
     }
 
     /** Checks ownership on the registry's event loop, so that a queued call cannot take a producer back. */
@@ -211,18 +242,31 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     private Future<?> store(String id, int messageBytes, Supplier<Future<JsonObject>> operation) {
-        return store(id, messageBytes, this::startAfterCollected, operation);
+        return store(id, messageBytes, 0, this::startAfterCollected, operation);
     }
 
-    /** Publishes in arrival order once capacity is available, and responds when the event is durable. */
-    private Future<?> store(String id, int messageBytes, Executor starter, Supplier<Future<JsonObject>> operation) {
+    private Future<?> storeNumbered(String id, int bytes, Name name, Supplier<Future<JsonObject>> operation) {
+        int callBytes = claimed.containsKey(name) ? 0 : GatewayPublisher.SLOW_WRITE_BYTES;
+        claim(name);
+        return store(id, bytes, callBytes, this::startAfterCollected, operation);
+    }
+
+    /**
+     * Publishes in arrival order once capacity is available, and responds when the event is durable.
+     *
+     * @param callBytes an extra charge to the owner's share for a write that takes several round trips
+     */
+    private Future<?> store(
+            String id, int messageBytes, int callBytes, Executor starter, Supplier<Future<JsonObject>> operation) {
         int bytes = messageBytes + GatewayPublisher.EVENT_OVERHEAD;
         Promise<Void> responded = Promise.promise();
         peer.addInFlight(bytes);
-        peer.setAwaitingCapacity(true);
-        budget.reserve(bytes, () -> {
+        peer.setAwaitingCapacity(bytes);
+        ByteBudget share = budget.shareOf(peer.owner());
+        long charged = Math.min(bytes + callBytes, share.maxRequest());
+        share.reserve(charged, () -> {
             starter.execute(() -> invokeSafely(operation).onComplete(done -> {
-                budget.release(bytes);
+                share.release(charged);
                 responses.hold();
                 if (done.succeeded()) {
                     peer.respond(done.result());
@@ -232,7 +276,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                 peer.addInFlight(-bytes);
                 responded.complete();
             }));
-            peer.setAwaitingCapacity(false);
+            peer.setAwaitingCapacity(0);
         });
         return responded.future();
     }
@@ -246,9 +290,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     /** Responds with the producer's last stored sequence number. */
-    void queryProducer(String id, SocketMessage message) {
-        Name name = claim(access.producerOf(message));
-        peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
+    Future<?> queryProducer(String id, SocketMessage message) {
+        Name name = access.producerOf(message);
+        claim(name);
+        return peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
                         .compose(last -> publisher.format(name.stream()).map(format -> SocketMessage.response(
                                         "producer", id)
                                 .put("last", last)
@@ -257,25 +302,24 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                 .onFailure(cause -> peer.sendError(id, cause));
     }
 
-    private Name claim(Name name) {
+    private void claim(Name name) {
         if (takenOver.contains(name)) {
             throw name.takenOver();
         }
-        if (!claimed.remove(name) && claimed.size() >= MAX_PRODUCERS) {
-            releaseEphemeralProducer();
+        claimed.computeIfAbsent(name, added -> state.reserve(peer.owner(), CLAIM_BYTES));
+        if (Names.isEphemeralProducer(name.producer())) {
+            if (!ephemeral.remove(name) && ephemeral.size() >= MAX_EPHEMERAL_PRODUCERS) {
+                releaseEphemeralProducer();
+            }
+            ephemeral.add(name);
         }
-        claimed.add(name);
-        return name;
     }
 
     /** Makes room for another claim. An ephemeral producer has only one client, so it can safely be claimed again. */
     private void releaseEphemeralProducer() {
-        Name eldest = claimed.stream()
-                .filter(name -> Names.isEphemeralProducer(name.producer()))
-                .findFirst()
-                .orElseThrow(() -> new ProblemException(
-                        429, "this connection has reached its limit of " + MAX_PRODUCERS + " producers"));
-        claimed.remove(eldest);
+        Name eldest = ephemeral.iterator().next();
+        ephemeral.remove(eldest);
+        Objects.requireNonNull(claimed.remove(eldest)).release();
         takenOver.remove(eldest);
         producers.releaseAll(this, List.of(eldest));
     }
@@ -294,6 +338,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     void close() {
         startCollected();
         transactions.close();
-        producers.releaseAll(this, claimed);
+        producers.releaseAll(this, claimed.keySet());
+        claimed.values().forEach(MemoryLimiter.Reservation::release);
     }
 }

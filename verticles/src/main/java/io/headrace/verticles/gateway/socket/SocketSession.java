@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
@@ -15,6 +17,7 @@ import io.headrace.formats.ProblemException;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.DataOptions;
+import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
@@ -58,6 +61,22 @@ public final class SocketSession implements SocketPeer {
     /** Minimum batch size per subscription, regardless of the number of subscriptions. */
     private static final int MIN_BATCH_BYTES = 16 << 10;
 
+    /** The connection limit covers this much unhandled input per connection. */
+    private static final int UNCHARGED_INPUT_BYTES = 2 << 10;
+
+    /** The approximate size of the objects of a pending message. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
+    /** The operations that call the controller, and therefore need a turn. */
+    private static final Set<SocketOp> CALLS = EnumSet.of(
+            SocketOp.SUBSCRIBE,
+            SocketOp.WATCH,
+            SocketOp.JOIN,
+            SocketOp.PRODUCER,
+            SocketOp.BEGIN,
+            SocketOp.RESUME,
+            SocketOp.STATUS);
+
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
     /** The lifecycle of a session. It only moves forward. */
@@ -89,11 +108,13 @@ public final class SocketSession implements SocketPeer {
     /** What message handling can wait for. Several reasons may apply at once. */
     private enum WaitReason {
         PUBLISH_CAPACITY,
+        CALL_TURN,
+        LOOP_TURN,
         QUOTA,
         AUTHENTICATION
     }
 
-    /** A message that has not been handled yet. */
+    /** A message that has not been handled yet. It waits unparsed, because JSON objects can be twenty times larger. */
     private record PendingMessage(Supplier<SocketMessage> parser, int bytes) {}
 
     private final ServerWebSocket socket;
@@ -109,11 +130,28 @@ public final class SocketSession implements SocketPeer {
     /** Budget for partially received large messages. */
     private final ByteBudget receiveBudget;
 
+    private final RequestAdmission admission;
+    private final LoopWorkLimiter work;
+
     /**
      * Messages from the same read as the one that paused the socket: about 64 KiB, plus any message that the read
      * completed.
      */
     private final Deque<PendingMessage> pendingMessages = new ArrayDeque<>();
+
+    private long pendingBytes;
+
+    /** The request that waits for {@link WaitReason#CALL_TURN}. */
+    private @Nullable PendingMessage pendingCall;
+
+    /** The size of the events that wait for {@link WaitReason#PUBLISH_CAPACITY}. */
+    private long waitingEventBytes;
+
+    /** Covers the unhandled input, if there is any to charge. */
+    private MemoryLimiter.@Nullable Reservation inputMemory;
+
+    /** The share from which {@link #reservation} was requested. */
+    private ByteBudget receiveShare;
 
     /** Total size of the frames received for an incomplete message. */
     private long frameBytes;
@@ -159,10 +197,16 @@ public final class SocketSession implements SocketPeer {
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = environment.options();
         this.access = new SocketAccessFilter(
-                environment.auth(), principal, new Origin(Origin.HTTP, ClientAddressResolver.addressOf(channel)));
+                environment.auth(),
+                principal,
+                new Origin(Origin.HTTP, ClientAddressResolver.addressOf(channel)),
+                environment.state());
         this.subscriptionHandler = environment.newSubscriptionHandler(this, access);
         this.publishHandler = environment.newPublishHandler(this, access);
         this.receiveBudget = environment.receiveBudget();
+        this.receiveShare = receiveBudget;
+        this.admission = environment.admission();
+        this.work = environment.work();
     }
 
     /**
@@ -213,6 +257,10 @@ public final class SocketSession implements SocketPeer {
 
     private void onClosed() {
         state = State.CLOSED;
+        discardPending();
+        sequencer.clear();
+        frameBytes = 0;
+        partialFrameBytes = 0;
         vertx.cancelTimer(authenticationTimer);
         vertx.cancelTimer(heartbeatTimer);
         access.close();
@@ -240,7 +288,7 @@ public final class SocketSession implements SocketPeer {
         if (!access.isAuthenticated()) {
             anonymousBytes += bytes;
             if (anonymousBytes > MAX_ANONYMOUS_BYTES) {
-                pendingMessages.clear();
+                discardPending();
                 discardInputAndClose(SocketCloseReason.UNAUTHENTICATED);
             }
         }
@@ -276,7 +324,22 @@ public final class SocketSession implements SocketPeer {
         }
     }
 
+    private void discardPending() {
+        pendingMessages.clear();
+        pendingBytes = 0;
+        pendingCall = null;
+    }
+
+    private void chargeWork(int bytes) {
+        if (work.charge(channel, bytes) && !waits.contains(WaitReason.LOOP_TURN)) {
+            waitFor(WaitReason.LOOP_TURN, work.awaitTurn(channel));
+        }
+    }
+
     private void onFrame(WebSocketFrame frame) {
+        if (state != State.CLOSED && !(frame.isFinal() && (frame.isText() || frame.isBinary()))) {
+            chargeWork(0);
+        }
         partialFrameBytes = 0;
         if (frame.isText() || frame.isBinary() || frame.isContinuation()) {
             frameBytes = frame.isFinal() ? 0 : frameBytes + frame.binaryData().length();
@@ -300,7 +363,7 @@ public final class SocketSession implements SocketPeer {
     /** Stops delivery at once, and closes the connection when the requests that have started have a response. */
     private void terminate(SocketCloseReason reason) {
         sequencer.clear();
-        pendingMessages.clear();
+        discardPending();
         subscriptionHandler.close();
         drainAndClose(reason);
     }
@@ -323,6 +386,7 @@ public final class SocketSession implements SocketPeer {
     private void closeIfDrained() {
         if (state == State.DRAINING
                 && pendingMessages.isEmpty()
+                && pendingCall == null
                 && sequencer.isEmpty()
                 && bytesInFlight == 0
                 && !isFull()
@@ -402,49 +466,91 @@ public final class SocketSession implements SocketPeer {
         }
         peerMessages++;
         pendingMessages.add(new PendingMessage(parser, bytes));
+        pendingBytes += bytes + MESSAGE_OVERHEAD_BYTES;
         updateFlowControl();
     }
 
     private void handle(PendingMessage pending) {
+        pendingBytes -= pending.bytes + MESSAGE_OVERHEAD_BYTES;
+        chargeWork(pending.bytes);
         reportErrors("", () -> {
             SocketMessage message = pending.parser.get();
             String id = message.id();
-            Runnable handler = () -> reportErrors(id, () -> handle(id, message, pending.bytes));
-            reportErrors(id, () -> sequencer.submit(message.op(), id, pending.bytes, handler));
+            reportErrors(id, () -> {
+                if (sequencer.admits(message.op(), id)) {
+                    start(id, message, pending);
+                } else {
+                    sequencer.defer(
+                            message.op(),
+                            id,
+                            pending.bytes,
+                            () -> reportErrors(id, () -> start(id, pending.parser.get(), pending)));
+                }
+            });
         });
+    }
+
+    private void start(String id, SocketMessage message, PendingMessage source) {
+        if (!CALLS.contains(message.op())) {
+            var unused = handle(id, message, source.bytes);
+            return;
+        }
+        pendingCall = source;
+        waitFor(WaitReason.CALL_TURN, admission.dataTurns().acquire(channel).andThen(turn -> call(id).onComplete(
+                        done -> turn.result().run())));
+    }
+
+    private Future<?> call(String id) {
+        PendingMessage request = pendingCall;
+        try {
+            return request == null || !channel.isOpen()
+                    ? Future.succeededFuture()
+                    : handle(id, request.parser.get(), request.bytes);
+        } catch (RuntimeException e) {
+            onHandlerFailure(id, e);
+            return Future.succeededFuture();
+        } finally {
+            pendingCall = null;
+        }
     }
 
     private void reportErrors(String id, Runnable step) {
         try {
             step.run();
-        } catch (ProblemException | IllegalArgumentException e) {
-            sendError(id, e);
         } catch (RuntimeException e) {
-            sendError(id, e);
+            onHandlerFailure(id, e);
+        }
+    }
+
+    private void onHandlerFailure(String id, RuntimeException cause) {
+        sendError(id, cause);
+        if (!(cause instanceof ProblemException || cause instanceof IllegalArgumentException)) {
             terminate(SocketCloseReason.INTERNAL_ERROR);
         }
     }
 
-    private void handle(String id, SocketMessage message, int bytes) {
+    /** For one of the {@link #CALLS}, the future completes once the peer has a response. */
+    private Future<?> handle(String id, SocketMessage message, int bytes) {
+        Future<?> call = Future.succeededFuture();
         if (access.isExpired() && message.op() != SocketOp.AUTHENTICATE) {
             // An error response would fail a request that can succeed after reconnecting.
             terminate(SocketCloseReason.EXPIRED);
-            return;
+            return call;
         }
         access.check(message);
         switch (message.op()) {
             case PUBLISH -> sequencer.trackWrite(publishHandler.publish(id, message, bytes));
-            case SUBSCRIBE -> sequencer.trackOpening(id, subscriptionHandler.subscribe(id, message));
-            case WATCH -> sequencer.trackOpening(id, subscriptionHandler.watch(id, message));
+            case SUBSCRIBE -> call = sequencer.trackOpening(id, subscriptionHandler.subscribe(id, message));
+            case WATCH -> call = sequencer.trackOpening(id, subscriptionHandler.watch(id, message));
             case PERMIT -> subscriptionHandler.permit(id, message);
             case UNSUBSCRIBE -> subscriptionHandler.unsubscribe(id);
-            case PRODUCER -> publishHandler.queryProducer(id, message);
-            case BEGIN -> publishHandler.transactions().begin(id, message, access.creator());
+            case PRODUCER -> call = publishHandler.queryProducer(id, message);
+            case BEGIN -> call = publishHandler.transactions().begin(id, message, access.creator());
             case COMMIT, ABORT -> sequencer.trackWrite(publishHandler.endTransaction(id, message, bytes));
             case RESUME ->
-                sequencer.trackOpening(id, publishHandler.transactions().resume(id, message));
-            case STATUS -> publishHandler.transactions().status(id, message);
-            case JOIN -> sequencer.trackOpening(id, subscriptionHandler.join(id, message));
+                call = sequencer.trackOpening(id, publishHandler.transactions().resume(id, message));
+            case STATUS -> call = publishHandler.transactions().status(id, message);
+            case JOIN -> call = sequencer.trackOpening(id, subscriptionHandler.join(id, message));
 
             case ACK -> subscriptionHandler.ack(id, message);
             case NACK -> subscriptionHandler.nack(id, message);
@@ -453,6 +559,7 @@ public final class SocketSession implements SocketPeer {
             case AUTHENTICATE -> authenticate(id, message.token());
             case PING -> respond(SocketMessage.response("pong", id));
         }
+        return call;
     }
 
     @Override
@@ -528,8 +635,9 @@ public final class SocketSession implements SocketPeer {
     }
 
     @Override
-    public void setAwaitingCapacity(boolean isWaiting) {
-        if (isWaiting) {
+    public void setAwaitingCapacity(long bytes) {
+        waitingEventBytes = bytes;
+        if (bytes > 0) {
             waits.add(WaitReason.PUBLISH_CAPACITY);
         } else {
             waits.remove(WaitReason.PUBLISH_CAPACITY);
@@ -557,6 +665,7 @@ public final class SocketSession implements SocketPeer {
             isHandling = false;
         }
         updateReservation();
+        chargeInput();
         closeIfDrained();
         InputMode wanted = state == State.OPEN && shouldPause() ? InputMode.PAUSED : InputMode.READING;
         if (input != wanted && input != InputMode.DISCARDING && state != State.CLOSED) {
@@ -569,17 +678,55 @@ public final class SocketSession implements SocketPeer {
     /** Reserves capacity before reading the rest of a large message, and releases it once the message is dispatched. */
     private void updateReservation() {
         boolean isLarge = frameBytes + partialFrameBytes > LARGE_MESSAGE_THRESHOLD;
-        if (isLarge && reservation == ReservationState.NONE && input != InputMode.DISCARDING && !shouldPause()) {
+        if (isLarge
+                && reservation == ReservationState.NONE
+                && input != InputMode.DISCARDING
+                && channel.isOpen()
+                && !shouldPause()) {
             reservation = ReservationState.REQUESTED;
-            receiveBudget.reserve(options.maxMessageBytes(), () -> {
-                reservation = ReservationState.HELD;
+            receiveShare = receiveBudget.shareOf(owner());
+            ConnectionOwner.reserve(channel, receiveShare, reservationBytes()).onSuccess(isReserved -> {
+                reservation = isReserved ? ReservationState.HELD : ReservationState.NONE;
                 updateFlowControl();
             });
         } else if (reservation == ReservationState.HELD
                 && !waits.contains(WaitReason.PUBLISH_CAPACITY)
-                && (state == State.CLOSED || (!isLarge && pendingMessages.isEmpty() && sequencer.isEmpty()))) {
+                && (state == State.CLOSED
+                        || (!isLarge && pendingCall == null && pendingMessages.isEmpty() && sequencer.isEmpty()))) {
             reservation = ReservationState.NONE;
-            receiveBudget.release(options.maxMessageBytes());
+            receiveShare.release(reservationBytes());
+        }
+    }
+
+    private long reservationBytes() {
+        return Math.min(options.maxMessageBytes(), receiveBudget.maxRequest());
+    }
+
+    /** Pausing bounds the input of one connection, but not that of an owner with thousands. Only closing frees it. */
+    private void chargeInput() {
+        long bytes = frameBytes
+                + partialFrameBytes
+                + pendingBytes
+                + sequencer.memoryBytes()
+                + waitingEventBytes
+                + (pendingCall == null ? 0 : pendingCall.bytes)
+                - (reservation == ReservationState.HELD ? options.maxMessageBytes() : 0)
+                - UNCHARGED_INPUT_BYTES;
+        try {
+            if (inputMemory != null) {
+                inputMemory.resize(Math.max(0, bytes));
+                inputMemory = bytes > 0 ? inputMemory : null;
+            } else if (bytes > 0) {
+                inputMemory = admission.input().reserve(owner(), bytes);
+            }
+        } catch (ProblemException e) {
+            if (state == State.OPEN) {
+                state = State.DRAINING;
+                closeReason = SocketCloseReason.INPUT_LIMIT;
+            }
+            sendCloseFrame();
+            // The close frame is flushed at the end of the current read.
+            channel.eventLoop().execute(() -> Channels.abort(channel));
         }
     }
 

@@ -32,7 +32,7 @@ public final class SocketSubscriptionHandler {
     private final HeadraceClient client;
     private final GatewayReader streams;
     private final SocketMembershipManager memberships;
-    private final int maxSubscriptions;
+
     private final SocketAccessFilter access;
 
     // Keyed by peer-assigned ID.
@@ -50,37 +50,37 @@ public final class SocketSubscriptionHandler {
             Context context,
             HeadraceClient client,
             GatewayReader streams,
-            SocketMembershipManager memberships,
-            int maxSubscriptions) {
+            SocketMembershipManager memberships) {
         this.peer = peer;
         this.access = access;
         this.context = context;
         this.client = client;
         this.streams = streams;
         this.memberships = memberships;
-        this.maxSubscriptions = maxSubscriptions;
     }
 
     /** The future completes once the peer has a response. */
     Future<?> subscribe(String id, SocketMessage message) {
         checkCanSubscribe(id);
         ReadRequest request = message.readRequest();
+        long permits = message.permits();
         FeedSubscription subscription = streams.create(
                 request,
                 new SocketEventSink(
                         id, request, !message.wantsEventPositions(), peer, streams, () -> subscriptions.remove(id)));
-        subscription.permit(message.permits());
+        subscription.permit(permits);
         subscriptions.put(id, subscription);
         // The call stays counted until it completes, even if the peer unsubscribes and reuses the ID.
-        return peer.trackCall(streams.start(request, subscription));
+        return peer.trackCall(streams.start(peer.channel(), request, subscription));
     }
 
     /** Watches a table. The future completes once the peer has a response. */
     Future<?> watch(String id, SocketMessage message) {
         checkCanSubscribe(id);
+        long permits = message.permits();
         PeerWatch watch = streams.watches()
                 .create(message.watchRequest(), new SocketWatchSink(id, peer, () -> subscriptions.remove(id)));
-        watch.permit(message.permits());
+        watch.permit(permits);
         subscriptions.put(id, watch);
         return peer.trackCall(watch.start());
     }
@@ -89,10 +89,6 @@ public final class SocketSubscriptionHandler {
         if (subscriptions.containsKey(id) || members.containsKey(id) || joining.contains(id)) {
             throw ProblemException.badField(
                     "id", "\"" + id + "\" is already used by a subscription; unsubscribe first");
-        }
-        if (count() >= maxSubscriptions) {
-            throw new ProblemException(
-                    429, "this connection has reached its limit of " + maxSubscriptions + " subscriptions");
         }
     }
 
@@ -121,7 +117,7 @@ public final class SocketSubscriptionHandler {
                     return null;
                 });
         joining.add(id);
-        return preparing.andThen(prepared -> {
+        return peer.trackCall(preparing.andThen(prepared -> {
             joining.remove(id);
             if (isClosed) {
                 return;
@@ -131,7 +127,7 @@ public final class SocketSubscriptionHandler {
             } else {
                 join(id, reader, options, permits);
             }
-        });
+        }));
     }
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.publish.GatewayPublisher;
@@ -16,6 +17,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -24,7 +26,8 @@ import java.util.function.Supplier;
  * unless another connection resumes them.
  */
 final class SocketTransactionHandler {
-    private static final int MAX_OPEN = 64;
+    /** The approximate memory of a transaction with a few dozen segments, here and in their partitions. */
+    private static final int TRANSACTION_BYTES = 128 << 10;
 
     private final SocketPeer peer;
     private final Context context;
@@ -34,21 +37,22 @@ final class SocketTransactionHandler {
     /** One future per transaction, which completes when all writes so far have completed. */
     private final Map<UUID, Future<Void>> pendingWrites = new HashMap<>();
 
-    /** Number of begin and resume calls in progress. */
-    private int opening;
+    private final MemoryLimiter state;
+    private final Map<UUID, MemoryLimiter.Reservation> reservations = new HashMap<>();
 
     private boolean isClosed;
 
-    SocketTransactionHandler(SocketPeer peer, Context context, GatewayPublisher publisher) {
+    SocketTransactionHandler(SocketPeer peer, Context context, GatewayPublisher publisher, MemoryLimiter state) {
+        this.state = state;
         this.peer = peer;
         this.context = context;
         this.publisher = publisher;
     }
 
-    void begin(String id, SocketMessage message, StreamCreator creator) {
+    Future<?> begin(String id, SocketMessage message, StreamCreator creator) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
-        var unused = open(id, "begun", () -> publisher.begin(stream, lease, creator));
+        return open(id, "begun", () -> publisher.begin(stream, lease, creator));
     }
 
     /** The future completes once the peer has a response. */
@@ -63,24 +67,24 @@ final class SocketTransactionHandler {
     }
 
     private Future<?> open(String id, String op, Supplier<Future<Transaction<byte[]>>> call) {
-        if (open.size() + opening >= MAX_OPEN) {
-            throw new ProblemException(429, "this connection has reached its limit of " + MAX_OPEN + " transactions");
-        }
-        Future<Transaction<byte[]>> beginning = call.get();
-        opening++;
-        return beginning.onComplete(
-                begun -> {
-                    opening--;
-                    Transaction<byte[]> previous = isClosed ? begun : open.put(begun.id(), begun);
-                    if (previous != null) {
-                        release(previous);
-                    }
-                    peer.respond(response(op, id, begun.id()));
-                },
-                cause -> {
-                    opening--;
-                    peer.sendError(id, cause);
-                });
+        MemoryLimiter.Reservation memory = state.reserve(peer.owner(), TRANSACTION_BYTES);
+        return Future.succeededFuture(call)
+                .compose(Supplier::get)
+                .onComplete(
+                        begun -> {
+                            Transaction<byte[]> previous = isClosed ? begun : open.put(begun.id(), begun);
+                            if (previous != null) {
+                                release(previous);
+                                memory.release();
+                            } else {
+                                reservations.put(begun.id(), memory);
+                            }
+                            peer.respond(response(op, id, begun.id()));
+                        },
+                        cause -> {
+                            memory.release();
+                            peer.sendError(id, cause);
+                        });
     }
 
     /** Throws if the transaction is not open on this connection. */
@@ -112,16 +116,17 @@ final class SocketTransactionHandler {
                 .transform(written -> RxFutureAdapter.toFuture(context, ending.toSingleDefault(true)))
                 .map(done -> {
                     open.remove(transaction);
+                    Optional.ofNullable(reservations.remove(transaction)).ifPresent(MemoryLimiter.Reservation::release);
                     pendingWrites.remove(transaction);
                     return response(op, id, transaction);
                 });
     }
 
     /** Responds with the status of a transaction, which may belong to another connection. */
-    void status(String id, SocketMessage message) {
+    Future<?> status(String id, SocketMessage message) {
         StreamName stream = message.stream();
         UUID transaction = message.transaction();
-        peer.trackCall(publisher.status(stream, transaction))
+        return peer.trackCall(publisher.status(stream, transaction))
                 .onComplete(
                         status ->
                                 peer.respond(response("status", id, transaction).put("status", status.name())),
@@ -148,6 +153,7 @@ final class SocketTransactionHandler {
         isClosed = true;
         open.values().forEach(SocketTransactionHandler::release);
         open.clear();
+        reservations.values().forEach(MemoryLimiter.Reservation::release);
         pendingWrites.clear();
     }
 }

@@ -73,7 +73,6 @@ final class WebSocketFlowControlTest {
             OPTIONS.maxMessageBytes(),
             OPTIONS.maxMessageBytes(),
             1 << 30,
-            1,
             OPTIONS.pingMillis(),
             Set.of(),
             OPTIONS.clock());

@@ -4,10 +4,13 @@ package io.headrace.verticles.gateway.feed;
 import static io.headrace.verticles.gateway.feed.SimulatedStream.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.client.Event;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.TruncatedException;
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventFilter;
 import io.headrace.formats.JsonBody;
@@ -34,13 +37,13 @@ final class SubscriptionHubTest {
     private static final int SEEDS = Integer.getInteger("headrace.seeds", 60);
 
     private SimulatedStream stream = new SimulatedStream(1);
-    private SubscriptionHub hub = new SubscriptionHub(stream, MEMORY_BYTES);
+    private SubscriptionHub hub = newHub(MEMORY_BYTES);
 
     @Test
     void deliversEveryEventOnceAndInKeyOrderThroughScalingStallsAndReconnects() {
         for (int seed = 0; seed < SEEDS; seed++) {
             stream = new SimulatedStream(seed);
-            hub = new SubscriptionHub(stream, MEMORY_BYTES << seed % 3);
+            hub = newHub(MEMORY_BYTES << seed % 3);
             List<Peer> peers = new ArrayList<>(List.of(new Peer(ReadFrom.earliest())));
             for (int step = 0; step < 300; step++) {
                 act(peers);
@@ -175,7 +178,7 @@ final class SubscriptionHubTest {
     @ParameterizedTest
     @ValueSource(ints = {1, TailFeed.MAX_MATCHES + 2, 200})
     void keepsMatchesOfStalledSubscriber(int count) {
-        hub = new SubscriptionHub(stream, 4 * MEMORY_BYTES);
+        hub = newHub(4 * MEMORY_BYTES);
         Peer peer = keyedPeer("000");
         for (int others : List.of(1, 200)) {
             peer.isFull = true;
@@ -186,6 +189,10 @@ final class SubscriptionHubTest {
             assertThat(peer.received[0]).isEqualTo(stream.written[0]);
         }
         assertThat(peer.errors).isEmpty();
+    }
+
+    private SubscriptionHub newHub(long bytes) {
+        return new SubscriptionHub(stream, new ByteBudget(bytes / 2), MemoryLimiter.unlimited());
     }
 
     private void appendSlowly(int key, int count) {
@@ -328,7 +335,12 @@ final class SubscriptionHubTest {
         }
 
         @Override
-        public Future<Void> awaitQuota() {
+        public BudgetOwner owner() {
+            return new BudgetOwner("site", prefix);
+        }
+
+        @Override
+        public Future<Void> awaitQuota(long scannedBytes) {
             return Future.succeededFuture();
         }
 

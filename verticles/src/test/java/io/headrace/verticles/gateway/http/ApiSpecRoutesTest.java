@@ -51,7 +51,9 @@ final class ApiSpecRoutesTest {
             DataApi.mount(api, vertx, client, DataOptions.DEFAULT);
             AdminApi.mount(api, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]));
             Set<String> served = new TreeSet<>();
-            for (Route route : router.getRoutes()) {
+            for (Route route : router.getRoutes().stream()
+                    .filter(route -> route.getPath() != null)
+                    .toList()) {
                 String path =
                         Pattern.compile(":([a-z]+)").matcher(route.getPath()).replaceAll("{$1}");
                 for (HttpMethod method : Objects.requireNonNullElse(route.methods(), Set.<HttpMethod>of())) {

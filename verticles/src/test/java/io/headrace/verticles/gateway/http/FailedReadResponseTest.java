@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
@@ -72,7 +73,8 @@ final class FailedReadResponseTest {
 
     @Test
     void failsRequestInsteadOfReturningPartialPage(Vertx vertx, VertxTestContext test) {
-        get(vertx, request -> new EventPage(request, 10).start("earliest", FAILING_READ, largeEvents))
+        get(vertx, request -> new EventPage(request, 10)
+                        .start("earliest", FAILING_READ, new UnsentBytesLimiter(new ByteBudget(1)), largeEvents))
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.status()).isEqualTo(503);
                     test.completeNow();
@@ -85,7 +87,7 @@ final class FailedReadResponseTest {
                     ServerSentEventSink sink = new ServerSentEventSink(
                             request,
                             new ReadRequest(END.stream(), ReadFrom.earliest(), EventFilter.NONE, false),
-                            new GatewayReader(client, vertx.getOrCreateContext(), largeEvents, 1 << 20));
+                            newReader(vertx));
                     sink.onSubscribed(null);
                     var unused = FAILING_READ.subscribe(
                             event -> sink.add(new FeedEvent(event), StreamCursor.after(event)), sink::onFailure);
@@ -103,7 +105,7 @@ final class FailedReadResponseTest {
         get(vertx, request -> new ServerSentEventSink(
                                 request,
                                 ReadRequest.parse(END.stream(), JsonBody.parse("{}"), "latest"),
-                                new GatewayReader(client, vertx.getOrCreateContext(), largeEvents, 1 << 20))
+                                newReader(vertx))
                         .onFailure(new UnavailableException("store is down")))
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.status()).isEqualTo(200);
@@ -124,5 +126,15 @@ final class FailedReadResponseTest {
                         .compose(HttpClientRequest::send)
                         .compose(response ->
                                 response.body().map(body -> new Response(response.statusCode(), body.toString()))));
+    }
+
+    private GatewayReader newReader(Vertx vertx) {
+        return new GatewayReader(
+                client,
+                vertx.getOrCreateContext(),
+                largeEvents,
+                new ByteBudget(1),
+                new ByteBudget(1),
+                MemoryLimiter.unlimited());
     }
 }

@@ -50,14 +50,16 @@ final class RequestBodyReaderTest {
         Promise<HttpServer> listening = Promise.promise();
         vertx.getOrCreateContext().runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            RequestBodyReader bodyReader = new RequestBodyReader(new ByteBudget(MAX_BYTES), MAX_BYTES, 200, 60_000);
+            RequestBodyReader bodyReader =
+                    new RequestBodyReader(new ByteBudget(MAX_BYTES), new ByteBudget(MAX_BYTES), MAX_BYTES, 200, 60_000);
             router.post("/v1/echo").handler(context -> handle(context, bodyReader, Future::succeededFuture));
             Function<Buffer, Future<Buffer>> delayed = body -> vertx.timer(100).map(body);
             router.post("/v1/later").handler(context -> handle(context, bodyReader, delayed));
-            RequestBodyReader defaultReader = new RequestBodyReader(new ByteBudget(MAX_BYTES), MAX_BYTES);
+            RequestBodyReader defaultReader =
+                    new RequestBodyReader(new ByteBudget(MAX_BYTES), new ByteBudget(MAX_BYTES), MAX_BYTES);
             router.post("/v1/patient").handler(context -> handle(context, defaultReader, Future::succeededFuture));
             RequestBodyReader shortTimeoutReader =
-                    new RequestBodyReader(new ByteBudget(MAX_BYTES), MAX_BYTES, 60_000, 200);
+                    new RequestBodyReader(new ByteBudget(MAX_BYTES), new ByteBudget(MAX_BYTES), MAX_BYTES, 60_000, 200);
             router.post("/v1/hold")
                     .handler(context -> handle(context, shortTimeoutReader, body -> {
                         held.tryComplete();
@@ -122,7 +124,9 @@ final class RequestBodyReaderTest {
         try (Socket first = send("/v1/hold", "Content-Length: 4", "here")) {
             var unused = held.future().await(HANG_SECONDS, TimeUnit.SECONDS);
             try (Socket second = send("/v1/hold", "Content-Length: 4\r\nConnection: close", "here")) {
-                assertThat(readResponse(second)).startsWith("HTTP/1.1 503 ").contains("server is busy; retry later");
+                assertThat(readResponse(second))
+                        .startsWith("HTTP/1.1 503 ")
+                        .contains("share of the memory for request bodies");
             }
             assertThat(first.getInputStream().available()).isZero();
         }

@@ -15,7 +15,12 @@ final class RequestSequencerTest {
     private final List<String> handled = new ArrayList<>();
 
     private void submit(SocketOp op, String id) {
-        sequencer.submit(op, id, 40_000, () -> handled.add(op.text() + ' ' + id));
+        Runnable handler = () -> handled.add(op.text() + ' ' + id);
+        if (sequencer.admits(op, id)) {
+            handler.run();
+        } else {
+            sequencer.defer(op, id, 40_000, handler);
+        }
     }
 
     @Test

@@ -1,0 +1,238 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it.isolation;
+
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.testkit.net.ConnectionFlood;
+import io.headrace.testkit.tier.TestTier;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * For every operation in the OpenAPI specification and every {@link SocketOp}, one owner repeats it on many connections, stalls
+ * halfway on others, and does not read the responses on yet others. The other users must complete their work meanwhile.
+ */
+@Tag("long")
+@Tag("scaled")
+final class GatewayIsolationIT {
+
+    /** The connections for each of the three behaviors. */
+    private static final int CONNECTIONS = TestTier.size(40, 200);
+
+    /** Enough stalled bodies and full pages to exhaust their budgets several times. */
+    private static final int DATA_CONNECTIONS = 4 * CONNECTIONS;
+
+    private static final int REPETITIONS = 20;
+    private static final String LARGE = "x".repeat(1_000_000);
+    private static final String SITE = IsolationFixture.authorization("site");
+    private static final String EVENTS = IsolationFixture.eventsPath("site");
+    private static final String TABLE = IsolationFixture.tablePath("site");
+    private static final String EVENT_STREAM = "Accept: text/event-stream\r\n";
+    private static final String STREAM_FIELD = "'stream':'site/events',";
+
+    /** Values for the parameters that select data, or that are required. */
+    private static final Map<String, String> QUERIES = Map.ofEntries(
+            Map.entry("readEvents", "?keyPrefix=ann/&limit=1000"),
+            Map.entry("publishEvents", "?key=ann/1"),
+            Map.entry("getLastSequence", "?producer=p"),
+            Map.entry("readEntries", "?prefix=ann/"),
+            Map.entry("getEntry", "?key=ann/large"),
+            Map.entry("putEntry", "?key=ann/1"),
+            Map.entry("removeEntry", "?key=ann/1"),
+            Map.entry("getScalingEvents", "?from=0&to=1"),
+            Map.entry("getWrites", "?from=0"));
+
+    private static IsolationFixture server;
+    private static String ann;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws Exception {
+        server = new IsolationFixture(directory);
+        ann = "Bearer " + server.annTicket();
+        server.call(ann, "PUT", TABLE + "/entry?key=ann/large", LARGE);
+        server.call(
+                SITE,
+                "POST",
+                "/v1/scopes/site/readergroups",
+                "{'readerGroupName':'readers','streamList':['site/events']}");
+        server.call(
+                SITE,
+                "POST",
+                "/v1/scopes/site/streams",
+                "{'streamName':'scratch','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    @TestFactory
+    Stream<DynamicTest> servesOthersDuringFloodOfEachRoute() throws Exception {
+        JsonObject paths = new JsonObject(server.call(SITE, "GET", "/v1/openapi.json", "")).getJsonObject("paths");
+        // Deletions come last, so that the other operations find their targets.
+        return Stream.of("GET", "HEAD", "POST", "PATCH", "PUT", "DELETE")
+                .flatMap(method -> paths.fieldNames().stream().flatMap(path -> Stream.ofNullable(
+                                paths.getJsonObject(path).getJsonObject(method.toLowerCase(Locale.ROOT)))
+                        .map(operation ->
+                                dynamicTest(method + " " + path, () -> floodRoute(method, path, operation)))));
+    }
+
+    private static void floodRoute(String method, String path, JsonObject operation) throws Exception {
+        boolean isData = path.matches(".*/(events|entry|entries)(/.*)?");
+        boolean isShared = isData || method.equals("GET");
+        String target = path.replace("{scope}", "site")
+                        .replace("{stream}", isShared ? IsolationFixture.STREAM : "scratch")
+                        .replace("{table}", isShared ? IsolationFixture.TABLE : "stock")
+                        .replace("{group}", "readers")
+                        .replace("{key}", "ann%2F2")
+                        .replace("{transaction}", new UUID(0, 1).toString())
+                        .replaceAll("\\{\\w+}", "unused")
+                + QUERIES.getOrDefault(operation.getString("operationId"), "");
+        JsonObject content =
+                operation.getJsonObject("requestBody", JsonObject.of()).getJsonObject("content", JsonObject.of());
+        String body = content.containsKey("application/json")
+                ? Json.encode(content.getJsonObject("application/json").getValue("example"))
+                        .replace("tour/letters", "site/scratch")
+                : content.isEmpty() ? "" : "value";
+        String head = head(method, target, isData ? ann : SITE);
+        String stalled = body.isEmpty() ? head : withBody(head, LARGE.substring(0, isData ? LARGE.length() : 60_000));
+        String response = flood(
+                isData ? DATA_CONNECTIONS : CONNECTIONS,
+                "",
+                bytes(withBody(head, body).repeat(REPETITIONS)),
+                bytes(stalled));
+        assertThat(response).startsWith(isData ? "HTTP/1.1 2" : "HTTP/1.1 ").doesNotStartWith("HTTP/1.1 500");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void servesOthersDuringFloodOfSocketOperation(SocketOp op) throws Exception {
+        String transaction = "'transaction':'" + new UUID(0, 1) + "',";
+        // Has no default case, so that an operation without a message does not compile.
+        String fields =
+                switch (op) {
+                    case PUBLISH -> STREAM_FIELD + "'key':'ann/1','text':'value',";
+                    case SUBSCRIBE -> STREAM_FIELD + "'keyPrefix':'ann/','from':'earliest','permits':1000,";
+                    case WATCH -> "'table':'site/state','prefix':'ann/','permits':1,";
+                    case PRODUCER -> STREAM_FIELD + "'producer':'p#',";
+                    case BEGIN -> STREAM_FIELD + "'lease':10,";
+                    case RESUME, STATUS -> STREAM_FIELD + transaction;
+                    case COMMIT, ABORT -> transaction;
+                    case JOIN -> "'group':'site/g#','streams':['site/events'],'permits':1000,";
+                    case PERMIT -> "'permits':1,";
+                    case ACK, NACK, RELEASE, EXTEND -> "'delivery':'d',";
+                    case AUTHENTICATE -> "'token':'" + server.annTicket() + "',";
+                    case UNSUBSCRIBE, PING -> "";
+                };
+        boolean needsAccount = EnumSet.of(SocketOp.BEGIN, SocketOp.RESUME, SocketOp.STATUS, SocketOp.JOIN)
+                .contains(op);
+        floodSocket(needsAccount ? SITE : ann, op, fields, 5 * REPETITIONS);
+    }
+
+    /** The forms of an operation that use other resources than its plain form. */
+    @TestFactory
+    Stream<DynamicTest> servesOthersDuringCostlyVariant() {
+        String headers = "'headers':[" + "{'name':'h'},".repeat(1_000) + "{'name':'h'}],";
+        return Stream.of(
+                requests(
+                        "event streams", head("GET", EVENTS + "?keyPrefix=ann/&from=earliest", ann) + EVENT_STREAM, ""),
+                requests("table watches", head("GET", TABLE + "/entries?prefix=ann/", ann) + EVENT_STREAM, ""),
+                requests("searches", head("GET", EVENTS + "?keyPrefix=ann/none&from=last:50", ann), ""),
+                requests("large values", head("PUT", TABLE + "/entry?key=ann/large", ann), LARGE),
+                requests("console", head("GET", "/console/console.js", ann), ""),
+                requests("probes", head("GET", "/health/ready", ann), ""),
+                messages(
+                        "searching subscriptions",
+                        SocketOp.SUBSCRIBE,
+                        "'keyPrefix':'ann/none','from':'last:50','permits':1,",
+                        60),
+                messages("idle subscriptions", SocketOp.SUBSCRIBE, "'keyPrefix':'ann/','permits':0,", 1_000),
+                messages(
+                        "many producers",
+                        SocketOp.PUBLISH,
+                        "'key':'ann/1','text':'v','producer':'q#','sequence':1,",
+                        60),
+                messages("many headers", SocketOp.PUBLISH, "'key':'ann/1','text':'v'," + headers, 10),
+                messages("large messages", SocketOp.PUBLISH, "'key':'ann/1','text':'" + LARGE + "',", 1));
+    }
+
+    private static DynamicTest requests(String name, String head, String body) {
+        String request = withBody(head, body);
+        return dynamicTest(name, () -> assertThat(flood(
+                        DATA_CONNECTIONS, "", bytes(request.repeat(body.isEmpty() ? REPETITIONS : 1)), bytes(request)))
+                .matches("(?s)HTTP/1.1 (20.|429) .*"));
+    }
+
+    private static DynamicTest messages(String name, SocketOp op, String fields, int count) {
+        return dynamicTest(name, () -> assertThat(floodSocket(ann, op, STREAM_FIELD + fields, count))
+                .doesNotContain("\"status\":400"));
+    }
+
+    /** @param fields JSON members with single quotes and a trailing comma, in which {@code #} is the message's number */
+    private static String floodSocket(String authorization, SocketOp op, String fields, int count) throws Exception {
+        String message = ("{" + fields + "'op':'" + op.text() + "','id':'#'}").replace('\'', '"');
+        ByteArrayOutputStream frames = new ByteArrayOutputStream();
+        for (int i = 0; i < count; i++) {
+            frames.writeBytes(ConnectionFlood.textFrame(message.replace("#", Integer.toString(i))));
+        }
+        String response = flood(
+                CONNECTIONS,
+                ConnectionFlood.upgradeRequest(authorization),
+                frames.toByteArray(),
+                ConnectionFlood.textFrame(LARGE));
+        assertThat(response)
+                .doesNotContain("\"status\":401", "\"status\":403", "\"status\":500", "is not a known field");
+        return response;
+    }
+
+    /** Returns the first response, by which the caller verifies that the flood has reached the operation. */
+    private static String flood(int connections, String upgrade, byte[] repeated, byte[] stalled) throws Exception {
+        int port = Endpoint.parse(server.addresses().http()).port();
+        try (ConnectionFlood busy = new ConnectionFlood(port);
+                ConnectionFlood idle = new ConnectionFlood(port)) {
+            busy.add(connections, upgrade, repeated, true);
+            idle.add(connections, upgrade, repeated, false);
+            idle.add(connections, upgrade, Arrays.copyOf(stalled, stalled.length / 2), false);
+            busy.start();
+            String response = busy.firstResponse().get(HANG_SECONDS, TimeUnit.SECONDS);
+            idle.start();
+            server.assertOthersProgress();
+            return response;
+        }
+    }
+
+    private static String head(String method, String target, String authorization) {
+        return method + " " + target + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + authorization + "\r\n";
+    }
+
+    private static String withBody(String head, String body) {
+        return head + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}

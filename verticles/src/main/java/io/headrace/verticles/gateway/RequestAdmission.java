@@ -1,0 +1,191 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway;
+
+import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.formats.ProblemException;
+import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelFutureListener;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Map;
+
+/**
+ * Charges every HTTP request to its owner: the memory of its headers and early body, and a turn before its handler
+ * runs. Health probes need neither. Confined to the event loop of one gateway instance.
+ */
+public final class RequestAdmission {
+
+    private static final String TURN = RequestAdmission.class.getName();
+
+    private static final int ORDINARY_HEAD_BYTES = 4 << 10;
+
+    /** The approximate size of the objects of one header. */
+    private static final int HEADER_BYTES = 128;
+
+    /** The part of a body that can arrive before a handler has reserved capacity for it: one socket read. */
+    private static final int EARLY_BODY_BYTES = 64 << 10;
+
+    private static final int DATA_TURNS = 128;
+    private static final long DATA_TURN_MILLIS = 250;
+
+    // Listings and reports can visit thousands of segments or names.
+    private static final int METADATA_TURNS = 32;
+    private static final long METADATA_TURN_MILLIS = 2_000;
+
+    private final MemoryLimiter input;
+    private final TurnLimiter dataTurns;
+    private final TurnLimiter metadataTurns;
+
+    RequestAdmission(Vertx vertx, MemoryLimiter input) {
+        this.input = input;
+        this.dataTurns = new TurnLimiter(vertx, DATA_TURNS, DATA_TURN_MILLIS);
+        this.metadataTurns = new TurnLimiter(vertx, METADATA_TURNS, METADATA_TURN_MILLIS);
+    }
+
+    /** Returns the node's limiter for requests and WebSocket messages that have been received but not handled. */
+    public MemoryLimiter input() {
+        return input;
+    }
+
+    /** Returns the turns of requests for events and table entries, which WebSocket requests share. */
+    public TurnLimiter dataTurns() {
+        return dataTurns;
+    }
+
+    /** Charges a request whose principal is known. Returns false after rejecting it. */
+    boolean admit(RoutingContext context) {
+        HttpServerRequest request = context.request();
+        Channel connection = Channels.of(request.connection());
+        BudgetOwner owner = HttpAuthHandler.ownerOf(context);
+        ConnectionOwner.set(connection, owner);
+
+        try {
+            long bytes = headBytes(request) + earlyBodyBytes(request);
+            if (bytes > 0) {
+                releaseAtEnd(context, connection, input.reserve(owner, bytes));
+            }
+
+            return true;
+        } catch (ProblemException e) {
+            HttpResponses.problem(request, e.status(), String.valueOf(e.getMessage()));
+            return false;
+        }
+    }
+
+    /** An upgraded request never ends, but its connection keeps the headers. */
+    private static void releaseAtEnd(RoutingContext context, Channel connection, MemoryLimiter.Reservation memory) {
+        ChannelFutureListener release = closed -> memory.release();
+        var unused = connection.closeFuture().addListener(release);
+        context.addEndHandler(ended -> {
+            var unusedFuture = connection.closeFuture().removeListener(release);
+            memory.release();
+        });
+    }
+
+    private static boolean isProbe(String path) {
+        return path.startsWith("/health") || path.startsWith("/v1/health");
+    }
+
+    /** The connection limit covers a request of ordinary size, so that an owner can use all connections for subscribers. */
+    private static long headBytes(HttpServerRequest request) {
+        long bytes = 2L * request.uri().length();
+        for (Map.Entry<String, String> header : request.headers()) {
+            bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
+        }
+        return Math.max(0, bytes - ORDINARY_HEAD_BYTES);
+    }
+
+    private static long earlyBodyBytes(HttpServerRequest request) {
+        String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+        if (length == null) {
+            return request.headers().contains(HttpHeaders.TRANSFER_ENCODING) ? EARLY_BODY_BYTES : 0;
+        }
+        return Math.min(EARLY_BODY_BYTES, Long.parseLong(length));
+    }
+
+    /** Passes a request to its handler in its owner's turn, which ends when the response starts. */
+    void awaitTurn(RoutingContext context, boolean isData) {
+        if (isProbe(context.normalizedPath()) || context.get(TURN) != null) {
+            context.next();
+            return;
+        }
+        Future<Runnable> turn = (isData ? dataTurns : metadataTurns)
+                .acquire(Channels.of(context.request().connection()));
+        continueAfter(context, turn.andThen(begun -> {
+            context.put(TURN, begun.result());
+            if (isAbandoned(context)) {
+                endTurn(context);
+            } else {
+                context.addHeadersEndHandler(nothing -> endTurn(context));
+            }
+        }));
+    }
+
+    /** Ends the turn of a request that continues under another budget. */
+    public static void endTurn(RoutingContext context) {
+        Runnable end = context.get(TURN);
+        if (end != null) {
+            end.run();
+        }
+    }
+
+    /** Returns whether a request has timed out or its client has disconnected. */
+    public static boolean isAbandoned(RoutingContext context) {
+        return context.response().ended()
+                || context.response().closed()
+                || !Channels.of(context.request().connection()).isOpen();
+    }
+
+    /** Passes a request to the next handler after a wait, during which its body stays in the socket. */
+    static void continueAfter(RoutingContext context, Future<?> wait) {
+        if (wait.isComplete()) {
+            context.next();
+            return;
+        }
+        HttpServerRequest request = context.request();
+        if (!request.isEnded()) {
+            request.pause();
+        }
+        if (earlyBodyBytes(request) == EARLY_BODY_BYTES) {
+            stopReading(context, wait);
+        }
+        wait.onComplete(done -> {
+            if (!request.isEnded()) {
+                request.resume();
+            }
+            if (!isAbandoned(context)) {
+                context.next();
+            }
+        });
+    }
+
+    /**
+     * Disables socket reads until capacity is available. Vert.x would otherwise read several hundred KiB of a paused
+     * request.
+     *
+     * <p>Vert.x disables reads itself while pipelined requests are queued, and resumes after handling them. In that
+     * case the socket is left alone: if reads were re-enabled here, Vert.x would never disable them again. The check
+     * runs in a later task because Vert.x decides only after processing the data just read.
+     */
+    public static void stopReading(RoutingContext context, Future<?> reservation) {
+        ChannelConfig socket = Channels.of(context.request().connection()).config();
+        context.vertx().runOnContext(nothing -> {
+            if (!reservation.isComplete() && socket.isAutoRead()) {
+                socket.setAutoRead(false);
+                reservation.onComplete(reserved -> socket.setAutoRead(true));
+            }
+        });
+    }
+
+    void close() {
+        dataTurns.close();
+        metadataTurns.close();
+    }
+}
