@@ -55,12 +55,21 @@ public final class AuditLog implements AuditTrail {
     }
 
     @Override
-    public void add(AuditEvent event) {
+    public void add(AuditEvent reported) {
+        AuditEvent event = isExcessTicketLogin(reported) ? reported.withClient("", "") : reported;
         // Internal calls are not user activity. The gateway audits its controller calls itself, under the user's
         // principal.
         if (!event.principal().equals(Principal.NODE) && isNew(event)) {
             put(event, 0);
         }
+    }
+
+    /** A site can have more visitors than are tracked. Each of their requests would then be written, and displace other events. */
+    private boolean isExcessTicketLogin(AuditEvent event) {
+        return event.kind() == Kind.LOGIN
+                && !event.subject().isEmpty()
+                && occurrences.size() >= MAX_TRACKED_EVENTS / 10
+                && !occurrences.containsKey(event);
     }
 
     private boolean isNew(AuditEvent event) {
@@ -84,6 +93,7 @@ public final class AuditLog implements AuditTrail {
                 .put("time", now().toString())
                 .put("event", event.kind().name().toLowerCase(Locale.ROOT).replace('_', '-'));
         put(json, "principal", event.principal());
+        put(json, "subject", event.subject());
         put(json, "address", event.address());
         put(json, "face", event.listener());
         put(json, "operation", event.operation());

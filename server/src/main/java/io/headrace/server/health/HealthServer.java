@@ -5,8 +5,10 @@ import io.headrace.security.Operation;
 import io.headrace.server.metrics.Metrics;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +16,8 @@ import java.util.function.Supplier;
 
 /**
  * Serves the health endpoints. {@code GET /health} returns 200 if the server is healthy and 503
- * otherwise, with details as JSON. {@code /health/ready} returns the same status without details, and
+ * otherwise, with details as JSON, to which {@code owners=true} adds the largest clients.
+ * {@code /health/ready} returns the same status without details, and
  * {@code /health/live} always returns 200. {@code /metrics} exposes all metrics, and {@link PravegaHealthRoutes} adds the
  * Pravega-compatible paths.
  */
@@ -55,6 +58,19 @@ public final class HealthServer {
 
     private HealthServer() {}
 
+    private static JsonArray toJson(List<OwnerMonitor.Usage> owners) {
+        return new JsonArray(owners.stream()
+                .map(usage -> new JsonObject()
+                        .put("account", usage.owner().account())
+                        .put("subject", usage.owner().subject())
+                        .put("connections", usage.connections())
+                        .put("bytesIn", usage.bytesIn())
+                        .put("bytesOut", usage.bytesOut())
+                        .put("bytesScanned", usage.bytesScanned())
+                        .put("bytesHeld", usage.bytesHeld()))
+                .toList());
+    }
+
     /**
      * Registers the routes and the error handlers.
      *
@@ -65,7 +81,17 @@ public final class HealthServer {
     public static void mount(ApiRouter router, Vertx vertx, Supplier<Report> report, Supplier<String> metrics) {
         router.get("/health", Operation.MONITOR).handler(context -> {
             Report current = report.get();
-            HttpResponses.json(context.request(), current.healthy() ? 200 : 503, current.details());
+            int status = current.healthy() ? 200 : 503;
+            if ("true".equals(context.request().getParam("owners"))) {
+                vertx.executeBlocking(() -> toJson(router.owners().largestOwners()))
+                        .onSuccess(owners -> HttpResponses.json(
+                                context.request(),
+                                status,
+                                new JsonObject().mergeIn(current.details()).put("owners", owners)))
+                        .onFailure(context::fail);
+            } else {
+                HttpResponses.json(context.request(), status, current.details());
+            }
         });
         router.get("/health/ready", Operation.CONNECT).handler(context -> {
             boolean ready = report.get().healthy();

@@ -51,6 +51,7 @@ import io.headrace.verticles.gateway.data.GatewayResources;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.wire.WireOptions;
 import io.headrace.verticles.wire.WireVerticle;
@@ -96,6 +97,7 @@ public final class Listeners {
     private final ServerSecurity security;
     private final GatewayResources gateway;
     private final Vertx gatewayVertx;
+    private final OwnerMonitor owners;
     /** The bound ports, keyed by the setting of the advertised address. */
     private final Map<Setting<Optional<Endpoint>>, Integer> boundPorts = new HashMap<>();
 
@@ -117,6 +119,7 @@ public final class Listeners {
         this.ports = ports;
         this.gateway = gatewayResources(settings);
         this.gatewayVertx = gatewayVertx;
+        this.owners = new OwnerMonitor(security.access().audit());
     }
 
     /** Creates the gateway's event loops. Call before starting partitions, which send replies to them until they stop. */
@@ -162,6 +165,7 @@ public final class Listeners {
      * @return the bound port
      */
     int startStore(Vertx vertx, WireNode node, int instances) throws InterruptedException {
+        node.registerWith(owners);
         Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<WireVerticle> factory = () -> {
             WireVerticle verticle = new WireVerticle(node);
@@ -190,6 +194,7 @@ public final class Listeners {
                 directory,
                 security.access(),
                 security.tls());
+        control.registerWith(owners);
         deploy(vertx, Settings.CONTROLLER_PORT, () -> vertx.deployVerticle(control));
         boundPorts.put(Settings.ADVERTISED_CONTROLLER, control.port());
         return control;
@@ -312,7 +317,8 @@ public final class Listeners {
         metrics.add(counters::addTo);
         security.audit().ifPresent(log -> metrics.add(to -> to.add(Metric.AUDIT_DROPPED, log.dropped())));
         CorsPolicy cors = new CorsPolicy(dataOptions(settings).origins());
-        GatewaySecurity gatewaySecurity = new GatewaySecurity(gatewayVertx, security.access(), logouts);
+        GatewaySecurity gatewaySecurity = new GatewaySecurity(gatewayVertx, security.access(), logouts, owners);
+        gatewayVertx.setPeriodic(OwnerMonitor.SAMPLE_MILLIS, timer -> owners.sample());
         Routes history = HistoryRoute.start(gatewayVertx, metrics)::accept;
         DebugRoutes debug = new DebugRoutes(gatewayVertx);
         return deployGateway(cors, () -> {

@@ -49,6 +49,15 @@ final class AuditTest {
     }
 
     @Test
+    void limitsLoginsOfTicketSubjects() {
+        AuditLog visitors = new AuditLog("node", InstantSource.system());
+        for (int i = 0; i < 5_000; i++) {
+            visitors.add(AuditEvent.login(FROM, AccessService.UNRESTRICTED).withClient("visitor\n" + i, "192.0.2.1"));
+        }
+        assertThat(visitors.drain()).hasSize(101).first().asString().contains("\"subject\":\"visitor?0\"");
+    }
+
+    @Test
     void deduplicatesRepeatedLoginsAndDenials() {
         for (int i = 0; i < 3; i++) {
             log.add(AuditEvent.login(FROM, AccessService.UNRESTRICTED));

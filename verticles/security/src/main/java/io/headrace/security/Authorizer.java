@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.security.AuditEvent.Origin;
@@ -254,7 +255,7 @@ public final class Authorizer {
         access.audit().add(denial);
         logDenial(
                 denial.address(),
-                denial.principal(),
+                new BudgetOwner(denial.principal(), denial.subject()).toString(),
                 denial.operation(),
                 "requires " + denial.required() + " on " + denial.resource() + ", has " + denial.actual() + logSuffix);
     }

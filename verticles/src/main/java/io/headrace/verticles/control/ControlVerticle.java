@@ -38,6 +38,7 @@ import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
 import io.headrace.verticles.quota.AppendStreamCreator;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.quota.StreamQuota;
 import io.headrace.verticles.vertx.Channels;
@@ -131,6 +132,11 @@ public final class ControlVerticle extends VerticleBase {
         this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.tokenIssuer = new DelegationTokenIssuer(authorizer);
         this.connections = new ControlConnectionManager(options);
+    }
+
+    /** Makes the clients of this listener known to the node's monitor. */
+    public void registerWith(OwnerMonitor owners) {
+        owners.register(quotas);
     }
 
     public ControlCounters counters() {

@@ -6,6 +6,7 @@ import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -35,6 +36,7 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     private final Router router;
     private final HttpAuthHandler auth;
     private final RequestAdmission admission;
+    private final OwnerMonitor owners;
     private final List<Supplier<Future<?>>> shutdownHooks = new ArrayList<>();
     private final SortedMap<String, SortedSet<String>> methodsByPath = new TreeMap<>();
 
@@ -43,7 +45,10 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
 
     /** Creates a router that serves no browser sessions. */
     public ApiRouter(Router router, Vertx vertx, AccessService access) {
-        this(router, vertx, new GatewaySecurity(vertx, access, LogoutStore.UNAVAILABLE));
+        this(
+                router,
+                vertx,
+                new GatewaySecurity(vertx, access, LogoutStore.UNAVAILABLE, new OwnerMonitor(access.audit())));
     }
 
     /** @param router contains only the handlers that must run before authentication */
@@ -51,6 +56,12 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
         this.router = router;
         this.admission = new RequestAdmission(vertx, security.input);
         this.auth = HttpAuthHandler.mount(router, vertx, security, admission);
+        this.owners = security.owners;
+    }
+
+    /** Returns the node's monitor, with which routes register their budgets. */
+    public OwnerMonitor owners() {
+        return owners;
     }
 
     /** Adds a task that must complete before the server closes its connections. */

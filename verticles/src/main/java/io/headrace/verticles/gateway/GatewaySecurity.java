@@ -6,6 +6,7 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.security.Authorizer;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.quota.QuotaManager;
 import io.vertx.core.Vertx;
 import org.slf4j.LoggerFactory;
@@ -23,16 +24,20 @@ public final class GatewaySecurity {
     final AccessService access;
     final Authorizer authorizer;
     final QuotaManager quotas;
+    final OwnerMonitor owners;
     final BrowserSessionManager sessions;
     final LogoutStore logouts;
     final HourlyLimiter revocations = new HourlyLimiter(LogoutMonitor.MAX_REVOCATIONS_PER_HOUR);
 
     /** @param vertx the Vert.x instance that runs the gateway */
-    public GatewaySecurity(Vertx vertx, AccessService access, LogoutStore logouts) {
+    public GatewaySecurity(Vertx vertx, AccessService access, LogoutStore logouts, OwnerMonitor owners) {
         this.access = access;
         this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.quotas = new QuotaManager(access);
         this.logouts = logouts;
+        this.owners = owners;
+        owners.register(quotas);
+        input.reportTo(owners::register);
         this.sessions = new BrowserSessionManager(vertx, access, logouts);
     }
 }

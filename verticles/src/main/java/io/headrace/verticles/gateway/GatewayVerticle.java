@@ -56,6 +56,7 @@ public final class GatewayVerticle extends VerticleBase {
 
     private final SharedListener listener;
     private final Supplier<ApiRouter> routerFactory;
+    private final ByteBudget unsentBudget;
     private final UnsentBytesLimiter unsent;
     private @Nullable ApiRouter router;
     private volatile int port;
@@ -64,13 +65,15 @@ public final class GatewayVerticle extends VerticleBase {
     public GatewayVerticle(SharedListener listener, Supplier<ApiRouter> routerFactory) {
         this.listener = listener;
         this.routerFactory = routerFactory;
-        this.unsent = new UnsentBytesLimiter(new ByteBudget(MAX_UNSENT_BYTES / listener.instances()));
+        this.unsentBudget = new ByteBudget(MAX_UNSENT_BYTES / listener.instances());
+        this.unsent = new UnsentBytesLimiter(unsentBudget);
     }
 
     @Override
     public Future<?> start() {
         ApiRouter routes = routerFactory.get();
         router = routes;
+        routes.owners().register("unsent HTTP data", unsentBudget);
         return vertx.createHttpServer(listener.tls().configure(serverOptions()))
                 .connectionHandler(this::accept)
                 .invalidRequestHandler(request -> {

@@ -14,6 +14,7 @@
  * </ul>
  *
  * <p>A proxy sends the requests of many owners over one connection, so HTTP is charged by request ({@code HttpUsageTracker}).
+ * {@code OwnerMonitor} combines the listeners and their byte budgets to name the largest owners of a node.
  * Periodic work visits only owners with recent traffic. Classes are thread-safe.
  */
 @NullMarked

@@ -11,6 +11,7 @@ import io.headrace.security.AccessService;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.quota.QuotaManager;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -124,6 +125,14 @@ public final class WireNode {
 
     boolean mayRenewSessions() {
         return sessionRenewalCondition.getAsBoolean();
+    }
+
+    /** Makes the clients of this listener known to the node's monitor. */
+    public void registerWith(OwnerMonitor owners) {
+        owners.register(quotas);
+        owners.register("segment store requests", requestBytes);
+        owners.register("partly received segment store commands", partialFrames);
+        owners.register("segment store replies", unsent);
     }
 
     public WireCounters counters() {

@@ -375,6 +375,7 @@ final class ControlAccessTest {
                 .contains(new AuditEvent(
                         AuditEvent.Kind.REFUSED,
                         "user:guest",
+                        "",
                         "controller",
                         "127.0.0.1",
                         "getDelegationToken",

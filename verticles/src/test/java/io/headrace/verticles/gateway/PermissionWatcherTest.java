@@ -10,6 +10,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
+import io.headrace.security.AuditTrail;
 import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
@@ -20,6 +21,7 @@ import io.headrace.security.TicketSubject;
 import io.headrace.security.TicketTarget;
 import io.headrace.verticles.access.TestAccess;
 import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -107,7 +109,7 @@ final class PermissionWatcherTest {
             }
         });
         loop = vertx.getOrCreateContext();
-        security = new GatewaySecurity(vertx, access.control, new CountingStore());
+        security = new GatewaySecurity(vertx, access.control, new CountingStore(), new OwnerMonitor(AuditTrail.NONE));
         targets = new TicketTargetMonitor(loop, new GatewayCommandSender(vertx, streams));
         logouts = new LogoutMonitor(loop, security);
         watcher = new PermissionWatcher(access.control);

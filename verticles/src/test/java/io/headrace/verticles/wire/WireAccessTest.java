@@ -147,6 +147,7 @@ final class WireAccessTest {
                 .contains(new AuditEvent(
                         AuditEvent.Kind.REFUSED,
                         "user:anna",
+                        "",
                         "store",
                         "127.0.0.1",
                         "SealSegment",

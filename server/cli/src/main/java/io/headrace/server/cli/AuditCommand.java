@@ -92,6 +92,8 @@ final class AuditCommand implements Callable<Integer> {
                     case "refused" ->
                         "denied " + event.getString("operation") + ": requires " + event.getString("needed") + " on "
                                 + event.getString("resource") + ", has " + event.getString("present");
+                    case "throttled" -> "throttled: " + event.getString("reason");
+                    case "heavy-use" -> "heavy use: " + event.getString("reason");
                     case "in-doubt" ->
                         event.getString("operation") + " " + event.getString("resource") + ", outcome unknown";
                     default -> event.getString("operation") + " " + event.getString("resource");
@@ -100,7 +102,8 @@ final class AuditCommand implements Callable<Integer> {
         return String.join(
                 "  ",
                 event.getString("time"),
-                event.getString("principal", "-"),
+                event.getString("principal", "-")
+                        + (event.containsKey("subject") ? "/" + event.getString("subject") : ""),
                 event.getString("address", "-"),
                 description + (repeated == 0 ? "" : " (" + repeated + " more times within a minute)"));
     }

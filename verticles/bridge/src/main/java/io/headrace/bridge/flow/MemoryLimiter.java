@@ -4,6 +4,7 @@ package io.headrace.bridge.flow;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
+import java.util.function.BiConsumer;
 
 /**
  * Limits memory that a peer cannot wait for, because it is already in use or because only the peer itself will free it. An
@@ -23,6 +24,11 @@ public final class MemoryLimiter {
     /** Returns a limiter for peers that are trusted, or limited otherwise. */
     public static MemoryLimiter unlimited() {
         return new MemoryLimiter("peers", new ByteBudget(Long.MAX_VALUE));
+    }
+
+    /** Passes the description of the contents and the budget to a monitor. */
+    public void reportTo(BiConsumer<String, ByteBudget> monitor) {
+        monitor.accept(contents, budget);
     }
 
     /** Returns whether an owner holds less than it may still add. */

@@ -2,6 +2,7 @@
 package io.headrace.verticles.it;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -328,6 +329,39 @@ final class BrowserAccessTest {
         assertThatThrownBy(() -> send(
                         request(STREAM + "/events").header("Authorization", ann).timeout(Duration.ofMillis(500))))
                 .isInstanceOf(HttpTimeoutException.class);
+    }
+
+    private long usageOf(String subject, String measure) throws Exception {
+        String health = send(request("/health?owners=true").header("Authorization", ADMIN))
+                .body();
+        return new JsonObject(health)
+                .getJsonArray("owners").stream()
+                        .map(JsonObject.class::cast)
+                        .filter(owner -> owner.getString("subject").equals(subject))
+                        .mapToLong(owner -> owner.getLong(measure))
+                        .sum();
+    }
+
+    @Test
+    void namesSubjectsInHealthAndAuditTrail() throws Exception {
+        String writer = "Bearer " + subjectTicket("admin", "writer", "");
+        String reader = subjectTicket("admin", "reader", "");
+        try (TestWebSocketPeer socket = subscriber(subjectTicket("admin", "subscriber", ""));
+                Stream<String> events = eventSource(request(STREAM + "/events?ticket=" + reader))) {
+            post(STREAM + "/events", writer, "y".repeat(50_000));
+            assertThat(socket.nextJson().getString("text")).hasSize(50_000);
+            assertThat(events.anyMatch(line -> line.contains("yyyyyyyy"))).isTrue();
+            eventually(() -> usageOf("writer", "bytesIn") > 50_000
+                    && usageOf("reader", "bytesOut") > 50_000
+                    && usageOf("subscriber", "bytesOut") > 50_000);
+            assertThat(usageOf("reader", "connections")).isOne();
+            assertThat(usageOf("subscriber", "bytesHeld")).isPositive();
+        }
+        eventually(() -> usageOf("writer", "connections") + usageOf("subscriber", "connections") == 0);
+        assertReadable(send(request("/health?owners=true").header("Authorization", writer)), 403);
+        eventually(() -> Files.exists(auditLog)
+                && Files.readString(auditLog)
+                        .contains("\"refused\",\"principal\":\"user:admin\",\"subject\":\"writer\""));
     }
 
     @Test

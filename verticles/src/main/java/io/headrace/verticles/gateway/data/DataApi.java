@@ -35,6 +35,7 @@ import io.headrace.verticles.gateway.socket.SocketPeer;
 import io.headrace.verticles.gateway.socket.SocketPublishHandler;
 import io.headrace.verticles.gateway.socket.SocketSession;
 import io.headrace.verticles.gateway.socket.SocketSubscriptionHandler;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
@@ -89,26 +90,32 @@ public final class DataApi implements SocketEnvironment {
         this.auth = router.auth();
         this.admission = router.admission();
         this.state = node.state;
+        OwnerMonitor owners = router.owners();
+        state.reportTo(owners::register);
         this.client = client;
         this.context = context;
         this.options = node.options();
         this.publisher = new GatewayPublisher(
                 client, context, options.maxBytesInFlight(), GatewayPublisher.cacheBytes(node.instances()));
         this.largeEvents = new LargeEventFetcher(
-                client, context, new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight())));
+                client,
+                context,
+                new UnsentBytesLimiter(owners.register("large events", new ByteBudget(options.maxBytesInFlight()))));
         this.reader = new GatewayReader(
                 client,
                 context,
                 largeEvents,
-                new ByteBudget(options.maxBytesInFlight() / 2),
-                new ByteBudget(options.maxBytesInFlight() / 4),
+                owners.register("readers", new ByteBudget(options.maxBytesInFlight() / 2)),
+                owners.register("searches", new ByteBudget(options.maxBytesInFlight() / 4)),
                 state);
         this.work = new LoopWorkLimiter(reader);
-        this.responses = new UnsentBytesLimiter(new ByteBudget(options.maxBytesInFlight()));
+        this.responses = new UnsentBytesLimiter(
+                owners.register("pages and table values", new ByteBudget(options.maxBytesInFlight())));
         this.producers = node.producers(client, context);
         this.memberships = new SocketMembershipManager(client, context, largeEvents, state);
-        this.budget = new ByteBudget(options.maxBytesInFlight());
-        this.receiveBudget = new ByteBudget(options.maxBytesInFlight() / 2);
+        this.budget = owners.register("appends and updates", new ByteBudget(options.maxBytesInFlight()));
+        this.receiveBudget =
+                owners.register("partly received requests", new ByteBudget(options.maxBytesInFlight() / 2));
     }
 
     /**
