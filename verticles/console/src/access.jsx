@@ -30,6 +30,8 @@ const describeAction = event =>
       login: () => 'logged in',
       'login-refused': () => `login failed: ${event.reason}`,
       refused: () => `denied ${event.operation}: requires ${event.needed} on ${event.resource}, has ${event.present}`,
+      throttled: () => `throttled: ${event.reason}`,
+      'heavy-use': () => `heavy use: ${event.reason}`,
       'in-doubt': () => `${event.operation} ${event.resource}, outcome unknown`,
       changed: () => `${event.operation} ${event.resource}${event.face === 'files' ? ', by file edit' : ''}`
     })[event.event] ?? (() => event.event)
@@ -225,7 +227,7 @@ function Audit() {
               class: event.event.includes('refused') ? 'refused' : '',
               cells: [
                 formatTime(Date.parse(event.time)),
-                (event.principal ?? '–').replace(/^user:/, ''),
+                (event.principal ?? '–').replace(/^user:/, '') + (event.subject ? `/${event.subject}` : ''),
                 event.address ?? '–',
                 describeAction(event) + (event.repeated ? ` (${event.repeated} more times)` : '')
               ]

@@ -7,6 +7,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { useAddress } from './address.js'
 import { usePolling } from './polling.js'
 import { Access } from './access.jsx'
+import { Clients } from './clients.jsx'
 import { Cluster } from './cluster.jsx'
 import { Finder } from './finder.jsx'
 import { Groups, Group } from './groups.jsx'
@@ -25,6 +26,7 @@ const VIEWS = {
   groups: { name: 'Reader groups', view: Groups, one: Group },
   tables: { name: 'Tables', view: Tables, one: Table },
   cluster: { name: 'Servers', view: Cluster, requiresServerAccess: true },
+  clients: { name: 'Clients', view: Clients, requiresServerAccess: true, requiresSecurity: true },
   access: { name: 'Access', view: Access, requiresSecurity: true }
 }
 

@@ -66,8 +66,8 @@ export const remove = path => call('DELETE', path)
 
 const MAX_NODES = 20
 
-async function health(node) {
-  const response = await send(withQuery('/health', { node }))
+async function health(node, parameters) {
+  const response = await send(withQuery('/health', { node, ...parameters }))
   const json = await response.json()
   // An unhealthy node responds with 503 but still includes its health report.
   if (!json.partitions) {
@@ -82,8 +82,8 @@ async function health(node) {
  *
  * @returns {{node?: string, health?: object, problem?: string}[]} `node` is undefined for a standalone server
  */
-export async function fetchNodeHealth() {
-  const own = await health()
+export async function fetchNodeHealth({ owners } = {}) {
+  const own = await health(undefined, { owners })
   const { node, nodes = [] } = own.cluster ?? {}
   const others = await Promise.all(
     nodes
@@ -91,7 +91,7 @@ export async function fetchNodeHealth() {
       .slice(0, MAX_NODES)
       .map(async other => {
         try {
-          return { node: other, health: await health(other) }
+          return { node: other, health: await health(other, { owners }) }
         } catch (error) {
           return { node: other, problem: error.message }
         }

@@ -109,6 +109,35 @@ final class SecuredConsoleIT {
         page.await("!document.querySelector('tbody').innerText.includes('sensor')");
     }
 
+    @Test
+    void listsAndRevokesTicketSubject() throws Exception {
+        Path passwordFile = Path.of(server.addresses().securityFields().getString("passwordFile"));
+        logIn("admin", Files.readString(passwordFile).strip());
+        page.awaitText("Healthy");
+        page.navigate("#/streams");
+        page.click("New stream");
+        page.fill("scopeName", "shop");
+        page.fill("streamName", "orders");
+        page.click("Create stream");
+        page.await("document.querySelectorAll('.now li').length === 1");
+        page.evaluate("""
+                void fetch('/v1/tickets', {
+                  method: 'POST',
+                  headers: { 'Content-Type': 'application/json' },
+                  body: JSON.stringify({ subject: 'visitor-17', grants: [{ stream: 'shop/orders' }] })
+                }).then(response => response.json()).then(({ ticket }) => {
+                  window.visitor = new WebSocket(`wss://${location.host}/v1/socket`)
+                  visitor.onopen = () => visitor.send(JSON.stringify({ op: 'authenticate', id: 'a', token: ticket }))
+                })""");
+
+        page.click("Clients");
+        page.awaitText("visitor-17");
+        page.verifyView("clients");
+        page.click("Revoke");
+        page.awaitText("Revoked.");
+        page.await("visitor.readyState === WebSocket.CLOSED");
+    }
+
     /** Adds a user and verifies that the plaintext password is not retained anywhere. */
     private void addSensorUser() throws Exception {
         page.click("New user");
