@@ -216,16 +216,20 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     @Override
     public CompletionStage<Principal> authenticate(@Nullable String authorization) {
+        return authenticateCredentials(authorization, "");
+    }
+
+    private CompletionStage<Principal> authenticateCredentials(@Nullable String authorization, String address) {
         if (authorization == null) {
             return CompletableFuture.failedFuture(new LoginFailedException(
                     LoginFailedException.Reason.CREDENTIALS,
                     "authentication is required, but the client sent no credentials"));
         }
         if (authorization.startsWith(BASIC)) {
-            return authenticateUser(authorization.substring(BASIC.length()));
+            return authenticateUser(address, authorization.substring(BASIC.length()));
         }
         if (authorization.startsWith(BEARER) && provider != null) {
-            return provider.authenticate(authorization.substring(BEARER.length()));
+            return provider.authenticate(address, authorization.substring(BEARER.length()));
         }
         if (authorization.startsWith(NODE)) {
             return authenticateNode(authorization.substring(NODE.length()));
@@ -254,9 +258,10 @@ public final class AccessControl implements AccessService, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Principal> authenticate(@Nullable String authorization, @Nullable String certificateUser) {
+    public CompletionStage<Principal> authenticate(
+            @Nullable String authorization, @Nullable String certificateUser, String address) {
         if (authorization != null || certificateUser == null) {
-            return authenticate(authorization);
+            return authenticateCredentials(authorization, address);
         }
         return accounts.content().find(certificateUser) == null
                 ? CompletableFuture.failedFuture(authenticationFailed())
@@ -269,7 +274,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
         return new User(name, account == null ? "" : account.version(), accounts);
     }
 
-    private CompletionStage<Principal> authenticateUser(String credentials) {
+    private CompletionStage<Principal> authenticateUser(String address, String credentials) {
         String text;
         try {
             text = new String(Base64.getDecoder().decode(credentials), StandardCharsets.UTF_8);
@@ -284,7 +289,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
         // Capture the account version first, so that a password change during the check invalidates this login.
         User user = user(name);
         return passwords
-                .check(name, text.substring(colon + 1))
+                .check(address, name, text.substring(colon + 1))
                 .thenCompose(matches -> matches
                         ? CompletableFuture.completedFuture(user)
                         : CompletableFuture.failedFuture(new LoginFailedException(

@@ -60,7 +60,7 @@ public interface AccessService {
     };
 
     /**
-     * Authenticates a client.
+     * Authenticates a client that has no address. Listeners use {@link #authenticate(String, String, String)}.
      *
      * @param authorization the scheme and credentials, as in the HTTP Authorization header, or null if the client sent
      *     none
@@ -81,8 +81,10 @@ public interface AccessService {
      * Authenticates a client that may have presented a certificate. Explicit credentials take precedence.
      *
      * @param certificateUser the username in the client certificate, or null if there is none
+     * @param address the client's address; addresses take turns in slow checks
      */
-    default CompletionStage<Principal> authenticate(@Nullable String authorization, @Nullable String certificateUser) {
+    default CompletionStage<Principal> authenticate(
+            @Nullable String authorization, @Nullable String certificateUser, String address) {
         return authenticate(authorization);
     }
 

@@ -1,102 +1,111 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.platform.DaemonThreads;
-import java.util.ArrayDeque;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A small thread pool with a bounded queue, for slow tasks. */
+/**
+ * A small thread pool for slow tasks. Addresses take turns, and so do the user names from one address, which may be that of a
+ * proxy. Waiting tasks are charged to their address. Thread-safe.
+ */
 final class FairWorkerPool implements AutoCloseable {
-    private static final int MAX_QUEUED = 1000;
-    private static final int MAX_QUEUED_PER_NAME = 100;
+    private static final long MAX_QUEUED_BYTES = 16L << 20;
+
+    /** An estimate for a task and its request, which lets one address queue about 1,000 tasks. */
+    private static final int TASK_BYTES = 8 << 10;
+
+    /** An estimate for a caller that shares the result of another's task. */
+    private static final int JOIN_BYTES = 1 << 10;
+
+    private static final int MAX_TASKS_PER_NAME = 100;
     private static final int IDLE_SECONDS = 10;
 
     private final ThreadPoolExecutor threads;
-
-    /** Queued tasks by name, in round-robin order. Guarded by its own monitor. */
-    private final Map<String, Queue<Runnable>> waiting = new LinkedHashMap<>();
+    private final ByteBudget queuedBytes = new ByteBudget(MAX_QUEUED_BYTES);
+    private final ByteBudget tasksByName = new ByteBudget(Integer.MAX_VALUE);
+    private final ByteBudget busyThreads;
 
     FairWorkerPool(String name, int count) {
+        busyThreads = new ByteBudget(count);
         threads = new ThreadPoolExecutor(
-                count,
-                count,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                DaemonThreads.factory(name),
-                new ThreadPoolExecutor.DiscardPolicy());
+                count, count, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.factory(name));
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Submits a task. The result fails with {@link LoginFailedException} if the queue is full. */
+    /** Submits a task that has no remote client. */
     <T> CompletionStage<T> run(Callable<T> task) {
-        return run("", MAX_QUEUED, task);
+        return run("", "", 0, task);
     }
 
     /**
-     * Submits a task that is scheduled round-robin by name, so that a flood of tasks for one name cannot starve the
-     * others.
+     * Submits a task. The result fails with {@link LoginFailedException} if the client's share of the queue is full.
+     *
+     * @param name the user that the client claims to be, or an empty string
+     * @param characters the length of the credentials that the task holds
      */
-    <T> CompletionStage<T> run(String name, Callable<T> task) {
-        return run(name, MAX_QUEUED_PER_NAME, task);
-    }
-
-    private <T> CompletionStage<T> run(String name, int limit, Callable<T> task) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        boolean isAdded = add(name, limit, () -> {
-            try {
-                result.complete(task.call());
-            } catch (Exception e) {
-                result.completeExceptionally(e);
-            }
-        });
-        if (isAdded) {
-            threads.execute(() -> next().run());
-        } else {
-            result.completeExceptionally(new LoginFailedException(
-                    LoginFailedException.Reason.BUSY, "too many concurrent logins; retry later"));
+    <T> CompletionStage<T> run(String address, String name, int characters, Callable<T> task) {
+        BudgetOwner client = BudgetOwner.ofAddress(address);
+        BudgetOwner claimant = new BudgetOwner(client.toString(), name);
+        ByteBudget queue = queuedBytes.shareOf(client);
+        ByteBudget tasks = tasksByName.shareOf(claimant);
+        ByteBudget turn = busyThreads.shareOf(claimant);
+        long bytes = TASK_BYTES + (long) Character.BYTES * characters;
+        if ((!name.isEmpty() && tasks.inFlight() >= MAX_TASKS_PER_NAME) || !queue.tryReserve(bytes)) {
+            return CompletableFuture.failedFuture(busy());
         }
+        tasks.reserve(1);
+        CompletableFuture<T> result = new CompletableFuture<>();
+        turn.reserve(
+                1,
+                () -> execute(() -> {
+                    try {
+                        if (threads.isShutdown()) {
+                            throw busy();
+                        }
+                        result.complete(task.call());
+                    } catch (Exception e) {
+                        result.completeExceptionally(e);
+                    } finally {
+                        queue.release(bytes);
+                        tasks.release(1);
+                        turn.release(1);
+                    }
+                }));
         return result;
     }
 
-    private boolean add(String name, int limit, Runnable task) {
-        synchronized (waiting) {
-            int total = waiting.values().stream().mapToInt(Queue::size).sum();
-            Queue<Runnable> queue = waiting.getOrDefault(name, new ArrayDeque<>());
-            boolean hasCapacity = total < MAX_QUEUED && queue.size() < limit;
-            if (hasCapacity) {
-                queue.add(task);
-                waiting.putIfAbsent(name, queue);
-            }
-            return hasCapacity;
+    /** Lets another caller wait for a task's result, unless its share of the queue is full. */
+    <T> CompletionStage<T> join(String address, int characters, CompletionStage<T> result) {
+        ByteBudget queue = queuedBytes.shareOf(BudgetOwner.ofAddress(address));
+        long bytes = JOIN_BYTES + (long) Character.BYTES * characters;
+        return queue.tryReserve(bytes)
+                ? result.whenComplete((value, failure) -> queue.release(bytes))
+                : CompletableFuture.failedFuture(busy());
+    }
+
+    private void execute(Runnable step) {
+        try {
+            threads.execute(step);
+        } catch (RejectedExecutionException closed) {
+            step.run();
         }
     }
 
-    private Runnable next() {
-        synchronized (waiting) {
-            Iterator<Map.Entry<String, Queue<Runnable>>> first =
-                    waiting.entrySet().iterator();
-            Map.Entry<String, Queue<Runnable>> entry = first.next();
-            first.remove();
-            Runnable task = entry.getValue().remove();
-            if (!entry.getValue().isEmpty()) {
-                waiting.put(entry.getKey(), entry.getValue());
-            }
-            return task;
-        }
+    private static LoginFailedException busy() {
+        return new LoginFailedException(LoginFailedException.Reason.BUSY, "too many concurrent logins; retry later");
     }
 
+    /** Fails the waiting tasks without running them. */
     @Override
     public void close() {
-        threads.shutdownNow();
+        threads.shutdownNow().forEach(Runnable::run);
     }
 }

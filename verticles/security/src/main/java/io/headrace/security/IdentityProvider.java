@@ -133,12 +133,12 @@ final class IdentityProvider implements AutoCloseable {
         return rules.get().version();
     }
 
-    CompletionStage<Principal> authenticate(String token) {
+    CompletionStage<Principal> authenticate(String address, String token) {
         Bearer bearer = cache.get(token);
         if (bearer != null && bearer.isValid()) {
             return CompletableFuture.completedFuture(bearer);
         }
-        return workers.run(() -> verify(token));
+        return workers.run(address, "", token.length(), () -> verify(token));
     }
 
     private Principal verify(String token) throws LoginFailedException {

@@ -60,7 +60,7 @@ final class PasswordVerifier implements AutoCloseable {
     }
 
     /** Checks a user's password. The result is false if the password is wrong or the user does not exist. */
-    CompletionStage<Boolean> check(String user, String password) {
+    CompletionStage<Boolean> check(String address, String user, String password) {
         String fingerprint = fingerprint(user, password);
         Account account = accounts.get().find(user);
         Attempt attempt = new Attempt(account == null ? DUMMY_HASH : account.password(), fingerprint);
@@ -73,16 +73,17 @@ final class PasswordVerifier implements AutoCloseable {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         CompletableFuture<Boolean> existing = inProgress.putIfAbsent(attempt, result);
         if (existing != null) {
-            return existing;
+            return workers.join(address, user.length(), existing);
         }
-        workers.run(user, () -> verifyAndCache(user, password, attempt)).whenComplete((matches, failure) -> {
-            inProgress.remove(attempt);
-            if (failure == null) {
-                result.complete(matches);
-            } else {
-                result.completeExceptionally(failure);
-            }
-        });
+        workers.run(address, user, user.length() + password.length(), () -> verifyAndCache(user, password, attempt))
+                .whenComplete((matches, failure) -> {
+                    inProgress.remove(attempt);
+                    if (failure == null) {
+                        result.complete(matches);
+                    } else {
+                        result.completeExceptionally(failure);
+                    }
+                });
         return result;
     }
 

@@ -146,7 +146,7 @@ final class AccessControlTest {
 
     private Principal logInWithCertificate(@Nullable String authorization, @Nullable String certificateUser)
             throws Exception {
-        return access.authenticate(authorization, certificateUser)
+        return access.authenticate(authorization, certificateUser, "")
                 .toCompletableFuture()
                 .get();
     }

@@ -16,6 +16,27 @@ class FairWorkerPoolTest {
     private static final int FLOOD = 3_000;
 
     @Test
+    void doesNotStarveOtherAddressesDuringFloodOfNames() throws Exception {
+        CountDownLatch begin = new CountDownLatch(1);
+        List<String> done = Collections.synchronizedList(new ArrayList<>());
+        try (FairWorkerPool workers = new FairWorkerPool("test", 1)) {
+            var unused = workers.run(() -> begin.await(HANG_SECONDS, TimeUnit.SECONDS));
+            List<CompletableFuture<Boolean>> flood = new ArrayList<>();
+            for (int i = 0; i < FLOOD; i++) {
+                flood.add(workers.run("2001:db8::" + i, "user" + i, 0, () -> done.add("flood"))
+                        .toCompletableFuture());
+            }
+            assertThat(workers.join("2001:db8::1", 8 << 10, flood.get(0))).isCompletedExceptionally();
+            CompletableFuture<Boolean> other = workers.run("192.0.2.1", "user0", 0, () -> done.add("other"))
+                    .toCompletableFuture();
+            begin.countDown();
+            assertThat(other.get(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(List.copyOf(done)).startsWith("flood", "other");
+            assertThat(flood.get(FLOOD - 1)).isCompletedExceptionally();
+        }
+    }
+
+    @Test
     void doesNotStarveOtherNamesDuringFlood() throws Exception {
         CountDownLatch begin = new CountDownLatch(1);
         List<String> done = Collections.synchronizedList(new ArrayList<>());
@@ -23,10 +44,11 @@ class FairWorkerPoolTest {
             var unused = workers.run(() -> begin.await(HANG_SECONDS, TimeUnit.SECONDS));
             List<CompletableFuture<Boolean>> flood = new ArrayList<>();
             for (int i = 0; i < FLOOD; i++) {
-                flood.add(workers.run("anna", () -> done.add("anna")).toCompletableFuture());
+                flood.add(workers.run("192.0.2.1", "anna", 0, () -> done.add("anna"))
+                        .toCompletableFuture());
             }
             CompletableFuture<Boolean> bob =
-                    workers.run("bob", () -> done.add("bob")).toCompletableFuture();
+                    workers.run("192.0.2.1", "bob", 0, () -> done.add("bob")).toCompletableFuture();
             begin.countDown();
             assertThat(bob.get(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(List.copyOf(done)).startsWith("anna", "bob");

@@ -95,7 +95,7 @@ final class IdentityProviderTest {
     }
 
     private CompletableFuture<Principal> logIn(String token) {
-        return provider.authenticate(token).toCompletableFuture();
+        return provider.authenticate("", token).toCompletableFuture();
     }
 
     private void assertRejected(String token, LoginFailedException.Reason reason) {

@@ -48,7 +48,7 @@ final class SessionTokenTest {
         accounts.add("anna", "secret");
         try (AccessControl node = open()) {
             token = node.startSession(
-                            node.authenticate(null, "anna")
+                            node.authenticate(null, "anna", "")
                                     .toCompletableFuture()
                                     .join(),
                             now)

@@ -317,13 +317,23 @@ public final class ControlVerticle extends VerticleBase {
         }
         CompletableFuture<Principal> login = access.authenticate(
                         call.headers().get(HttpHeaders.AUTHORIZATION),
-                        ClientCertificateUser.resolve(call.connection(), access))
+                        ClientCertificateUser.resolve(call.connection(), access),
+                        responder.origin.address())
                 .toCompletableFuture();
         if (login.isDone()) {
             onLoginCompleted(procedure, request, login, responder);
         } else {
-            var unused = login.whenComplete((principal, failure) ->
-                    responder.context.runOnContext(v -> onLoginCompleted(procedure, request, login, responder)));
+            // A queued login must not retain the request of a caller that has left.
+            call.errorHandler(reset -> {
+                responder.cancel();
+                login.cancel(false);
+            });
+            Channels.cancelOnClose(responder.connection, login);
+            var unused = login.whenComplete((principal, failure) -> {
+                if (!login.isCancelled()) {
+                    responder.context.runOnContext(v -> onLoginCompleted(procedure, request, login, responder));
+                }
+            });
         }
     }
 

@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.protocol.SocketFormat;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.ConnectionLimiter;
@@ -12,6 +13,7 @@ import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.function.Supplier;
@@ -25,8 +27,14 @@ public final class GatewayVerticle extends VerticleBase {
      */
     private static final int MAX_HEADER_BYTES = 64 << 10;
 
-    /** Exceeds the writer's per-event timeout, so that the client still receives the error. */
-    private static final int IDLE_TIMEOUT_SECONDS = 90;
+    /** The part of the heap for large request heads and pipelined requests. */
+    private static final long MAX_HEAD_MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+    /**
+     * Exceeds the writer's per-event timeout, so that the client still receives the error. A proxy must close idle
+     * connections sooner, or it may send a request on one that is closing.
+     */
+    public static final int IDLE_TIMEOUT_SECONDS = 90;
 
     /**
      * Limit on unsent bytes across all connections, above which stalled clients are disconnected. Large events are
@@ -58,6 +66,7 @@ public final class GatewayVerticle extends VerticleBase {
     private final Supplier<ApiRouter> routerFactory;
     private final ByteBudget unsentBudget;
     private final UnsentBytesLimiter unsent;
+    private final ByteBudget heads;
     private @Nullable ApiRouter router;
     private volatile int port;
 
@@ -67,6 +76,7 @@ public final class GatewayVerticle extends VerticleBase {
         this.routerFactory = routerFactory;
         this.unsentBudget = new ByteBudget(MAX_UNSENT_BYTES / listener.instances());
         this.unsent = new UnsentBytesLimiter(unsentBudget);
+        this.heads = new ByteBudget(MAX_HEAD_MEMORY_BYTES / listener.instances());
     }
 
     @Override
@@ -121,15 +131,31 @@ public final class GatewayVerticle extends VerticleBase {
         listener.connections().register(Channels.of(connection));
         Channels.limitReadBatch(connection);
         Channels.copyInput(connection);
+        RequestHeadLimiter.install(Channels.of(connection), heads);
         unsent.register(Channels.of(connection));
     }
 
     private void handle(HttpServerRequest request, ApiRouter routes) {
         Channel channel = Channels.of(request.connection());
-        if (listener.addresses().onRequest(request)) {
-            listener.connections().reuse(channel, ClientAddressResolver.addressOf(channel));
+        boolean isFromProxy = listener.addresses().onRequest(request);
+        String address = ClientAddressResolver.addressOf(channel);
+        if (isFromProxy) {
+            listener.connections().reuse(channel, address);
         }
         listener.cors().addHeaders(request);
+        if (!RequestHeadLimiter.tryStart(channel, BudgetOwner.ofAddress(address))) {
+            request.response()
+                    .putHeader(HttpHeaders.RETRY_AFTER, "5")
+                    .putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+            HttpResponses.problem(
+                    request,
+                    503,
+                    "the request headers from " + address + " exceed their share of " + heads.limit()
+                            + " bytes; close unused connections, or retry in a few seconds");
+            // A graceful close would wait for a peer that does not read.
+            channel.eventLoop().execute(() -> Channels.abort(channel));
+            return;
+        }
         try {
             request.params();
         } catch (IllegalArgumentException e) {

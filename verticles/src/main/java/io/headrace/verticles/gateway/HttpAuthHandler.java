@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HttpAuthHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HttpAuthHandler.class);
-    private static final String BEARER = "Bearer ";
+    static final String BEARER = "Bearer ";
     private static final String EVENT_STREAM = "text/event-stream";
     private static final int QUOTA_REFILL_MILLIS = 100;
     private static final String FORBIDDEN = "permission denied";
@@ -344,7 +344,7 @@ public final class HttpAuthHandler {
         if (!isEnabled()) {
             return Future.succeededFuture(AccessService.UNRESTRICTED);
         }
-        return Future.fromCompletionStage(authenticateHeader(BEARER + token), loop)
+        return Future.fromCompletionStage(authenticateHeader(BEARER + token, origin), loop)
                 .recover(failure -> Future.failedFuture(recordLoginFailure(
                         origin, "a WebSocket", failure instanceof CompletionException ? failure.getCause() : failure)))
                 .map(principal -> {
@@ -373,21 +373,17 @@ public final class HttpAuthHandler {
     }
 
     private void authenticateAndAuthorize(RoutingContext context, boolean isOptional) {
-        HttpServerRequest request = context.request();
         CompletableFuture<Principal> authentication =
                 authenticateRequest(context, isOptional).toCompletableFuture();
         if (authentication.isDone()) {
             authorize(context, authentication);
             return;
         }
-        request.pause();
-        Context loop = context.vertx().getOrCreateContext();
-        var unused = authentication.whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
-            request.resume();
-            if (!RequestAdmission.isAbandoned(context)) {
-                authorize(context, authentication);
-            }
-        }));
+        cancelWhenEnded(context, authentication);
+        admission.awaitLogin(
+                context,
+                Future.fromCompletionStage(authentication, context.vertx().getOrCreateContext()),
+                () -> authorize(context, authentication));
     }
 
     /**
@@ -426,18 +422,27 @@ public final class HttpAuthHandler {
     private Future<Principal> authenticate(RoutingContext context, String authorization) {
         Context loop = context.vertx().getOrCreateContext();
         Promise<Principal> done = Promise.promise();
-        var unused = access.authenticate(authorization)
-                .whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
-                    if (RequestAdmission.isAbandoned(context)) {
-                        done.fail(new ProblemException(503, "login timed out"));
-                    } else if (failure == null) {
-                        done.complete(principal);
-                    } else {
-                        done.fail(handleLoginFailure(
-                                context, failure instanceof CompletionException ? failure.getCause() : failure));
-                    }
-                }));
+
+        CompletableFuture<Principal> login = access.authenticate(
+                        authorization, null, originOf(context).address())
+                .toCompletableFuture();
+        cancelWhenEnded(context, login);
+        var unused = login.whenComplete((principal, failure) -> loop.runOnContext(nothing -> {
+            if (RequestAdmission.isAbandoned(context)) {
+                done.fail(new ProblemException(503, "login timed out"));
+            } else if (failure == null) {
+                done.complete(principal);
+            } else {
+                done.fail(handleLoginFailure(
+                        context, failure instanceof CompletionException ? failure.getCause() : failure));
+            }
+        }));
         return done.future();
+    }
+
+    /** A queued login must not retain a request that has timed out, or whose client has left. */
+    private static void cancelWhenEnded(RoutingContext context, CompletableFuture<Principal> login) {
+        context.addEndHandler(ended -> login.completeExceptionally(new ProblemException(503, "login timed out")));
     }
 
     /** Authenticates by ticket parameter, Authorization header, session cookie or client certificate, in that order. */
@@ -452,20 +457,21 @@ public final class HttpAuthHandler {
         }
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
         if (header != null) {
-            return authenticateHeader(header);
+            return authenticateHeader(header, originOf(context));
         }
+        String address = originOf(context).address();
         String certificateUser = ClientCertificateUser.resolve(request.connection(), access);
         return sessions.resume(request)
                 .toCompletionStage()
                 .thenCompose(user -> user.isPresent() || (isOptional && certificateUser == null)
                         ? CompletableFuture.completedFuture(user.orElse(AccessService.ANONYMOUS))
-                        : access.authenticate(null, certificateUser));
+                        : access.authenticate(null, certificateUser, address));
     }
 
-    private CompletionStage<Principal> authenticateHeader(String header) {
+    private CompletionStage<Principal> authenticateHeader(String header, Origin origin) {
         return header.startsWith(BEARER + Ticket.PREFIX)
                 ? authenticateTicket(header.substring(BEARER.length()))
-                : access.authenticate(header);
+                : access.authenticate(header, null, origin.address());
     }
 
     private CompletionStage<Principal> authenticateTicket(String ticket) {

@@ -145,8 +145,27 @@ public final class RequestAdmission {
 
     /** Passes a request to the next handler after a wait, during which its body stays in the socket. */
     static void continueAfter(RoutingContext context, Future<?> wait) {
+        runAfter(context, wait, context::next);
+    }
+
+    /** Charges the early body of a request to its address while its credentials are verified, or rejects the request. */
+    void awaitLogin(RoutingContext context, Future<?> login, Runnable next) {
+        long bytes = earlyBodyBytes(context.request());
+        try {
+            if (bytes > 0) {
+                MemoryLimiter.Reservation memory = input.reserve(HttpAuthHandler.ownerOf(context), bytes);
+                login.onComplete(done -> memory.release());
+            }
+        } catch (ProblemException e) {
+            HttpResponses.problem(context.request(), e.status(), String.valueOf(e.getMessage()));
+            return;
+        }
+        runAfter(context, login, next);
+    }
+
+    private static void runAfter(RoutingContext context, Future<?> wait, Runnable next) {
         if (wait.isComplete()) {
-            context.next();
+            next.run();
             return;
         }
         HttpServerRequest request = context.request();
@@ -161,7 +180,7 @@ public final class RequestAdmission {
                 request.resume();
             }
             if (!isAbandoned(context)) {
-                context.next();
+                next.run();
             }
         });
     }

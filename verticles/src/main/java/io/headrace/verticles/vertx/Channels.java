@@ -6,6 +6,7 @@ import io.netty.buffer.ByteBufHolder;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
@@ -22,6 +23,7 @@ import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.impl.ConnectionBase;
+import java.util.concurrent.CompletableFuture;
 
 /** Utilities for the Netty channels underlying Vert.x connections. */
 public final class Channels {
@@ -36,6 +38,14 @@ public final class Channels {
     private static final AttributeKey<Boolean> IS_OBSERVED = AttributeKey.valueOf(Channels.class, "isObserved");
 
     private Channels() {}
+
+    /** Cancels a result if the connection closes first, so that the work behind it does not retain the request. */
+    public static void cancelOnClose(Channel channel, CompletableFuture<?> result) {
+        ChannelFutureListener cancellation = closed -> result.cancel(false);
+        channel.closeFuture().addListener(cancellation);
+        var unused =
+                result.whenComplete((value, failure) -> channel.closeFuture().removeListener(cancellation));
+    }
 
     /**
      * Reports each further connection to the listening socket that has accepted {@code channel}, on the new connection's event loop

@@ -99,7 +99,10 @@ final class PermissionWatcherTest {
     void open(Vertx vertx, @TempDir Path directory) {
         access = new TestAccess(directory);
         access.add("site", "prn::*,READ");
-        site = access.control.authenticate(null, "site").toCompletableFuture().join();
+        site = access.control
+                .authenticate(null, "site", "")
+                .toCompletableFuture()
+                .join();
         PartitionRouter<StreamCommand, StreamReply> streams = PartitionRouter.ofScopes(new int[Slots.COUNT]);
         streams.setRemoteTransport((partition, command, replyTo) -> {
             if (isAvailable) {

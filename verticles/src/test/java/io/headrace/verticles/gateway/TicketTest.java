@@ -46,7 +46,7 @@ final class TicketTest {
     void open() {
         access = new TestAccess(directory);
         admin = access.control
-                .authenticate(null, TestAccess.ADMIN)
+                .authenticate(null, TestAccess.ADMIN, "")
                 .toCompletableFuture()
                 .join();
     }
