@@ -281,8 +281,10 @@ Resources:
           Snapshots=${Snapshots}
           SecretsFrom=${SecretsFrom}
           AcceptDataLoss=${AcceptDataLoss}
+          PublicSubnets=${PublicSubnetList}
         - SubnetList: !Join [",", !Ref Subnets]
           ZoneList: !Join [",", !Ref Zones]
+          PublicSubnetList: !If [IsPublic, !Ref PublicSubnets, ""]
           EncodedSettings: {"Fn::Base64": !Sub "${Settings};"}
   Accepted:
     # Changes only after the maintenance instance has compared Requested with it.
@@ -466,7 +468,13 @@ Resources:
                 Action: "ssm:GetParameter"
                 Resource: !Sub "arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${Prefix.Value}/*"
               - Effect: Allow
-                Action: ["ec2:DescribeInstances", "ec2:DescribeNetworkInterfaces", "ec2:DescribeVolumes"]
+                Action:
+                  [
+                    "ec2:DescribeInstances",
+                    "ec2:DescribeNetworkInterfaces",
+                    "ec2:DescribeSubnets",
+                    "ec2:DescribeVolumes"
+                  ]
                 Resource: "*"
               - Effect: Allow
                 Action: ["ec2:AttachNetworkInterface", "ec2:AttachVolume"]
@@ -857,11 +865,12 @@ Resources:
       Subnets: !Split [",", !Ref PublicSubnets]
       SecurityGroups: [!Ref PublicAccess, !Ref Clients]
       LoadBalancerAttributes:
-        - {Key: idle_timeout.timeout_seconds, Value: "120"}
+        # Ten seconds less than the gateway's, which could otherwise close a connection just as a request is sent on it.
+        - {Key: idle_timeout.timeout_seconds, Value: "80"}
         - {Key: routing.http.drop_invalid_header_fields.enabled, Value: "true"}
   Gateways:
+    # Exists even without a load balancer, so that PublicName can change while added machines import the group.
     Type: AWS::ElasticLoadBalancingV2::TargetGroup
-    Condition: IsPublic
     Properties:
       VpcId: !Ref Vpc
       Protocol: HTTPS
@@ -945,6 +954,7 @@ Outputs:
   TemplateVersion: {Value: !GetAtt MachineTemplate.LatestVersionNumber}
   Template: {Condition: IsCluster, Value: !Ref MachineTemplate, Export: {Name: !Sub "${AWS::StackName}-template"}}
   Names: {Value: !Ref Names, Export: {Name: !Sub "${AWS::StackName}-names"}}
+  Gateways: {Value: !Ref Gateways, Export: {Name: !Sub "${AWS::StackName}-gateways"}}
   ServerGroup: {Value: !Ref Server, Export: {Name: !Sub "${AWS::StackName}-server-group"}}
   Subnets: {Value: !Join [",", !Ref Subnets], Export: {Name: !Sub "${AWS::StackName}-subnets"}}
   Zones: {Value: !Join [",", !Ref Zones], Export: {Name: !Sub "${AWS::StackName}-zones"}}

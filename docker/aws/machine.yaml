@@ -82,6 +82,7 @@ Resources:
             !Split [",", {"Fn::ImportValue": !Sub "${Cluster}-subnets"}]
           ]
       LaunchTemplate: {LaunchTemplateId: {"Fn::ImportValue": !Sub "${Cluster}-template"}, Version: !Ref TemplateVersion}
+      TargetGroupARNs: [{"Fn::ImportValue": !Sub "${Cluster}-gateways"}]
       LifecycleHookSpecificationList:
         - {LifecycleHookName: stop, LifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING", HeartbeatTimeout: 180}
       Tags:

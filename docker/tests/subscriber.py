@@ -1,4 +1,4 @@
-"""A web site on port 8000 whose page follows the stream of Client.java. Usage: subscriber.py GATEWAY_URL
+"""A web site on port 8000 whose page follows the stream of Client.java. Usage: subscriber.py PUBLIC_URL PRIVATE_URL
 
 The page reports the number of events that it has received, or the first error, to /out/page."""
 import http.server
@@ -31,8 +31,9 @@ try {
 def ticket():
     password = pathlib.Path("/root/admin-password").read_text().strip()
     response = subprocess.check_output(
-        ["curl", "-fsS", "-K", "-", "--retry", "20", "--retry-delay", "1", "--max-time", "15", "--cacert", "/shared/public.pem",
-         "--json", "{}", gateway + "/v1/scopes/test/streams/events/tickets"], input=f"user = admin:{password}", text=True)
+        ["curl", "-fsS", "-K", "-", "--retry", "20", "--retry-delay", "1", "--max-time", "15", "--cacert", "/root/authority.pem",
+         "--retry-all-errors", "--json", "{}", sys.argv[2] + "/v1/scopes/test/streams/events/tickets"],
+        input=f"user = admin:{password}", text=True)
     return json.loads(response)["ticket"]
 
 

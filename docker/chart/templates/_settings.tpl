@@ -24,6 +24,9 @@
     "cluster-certificate" "use cluster.secret" "cluster-trust" "use cluster.secret") }}
 {{- end }}
 {{- if ne .part "bookie" }}{{ $_ := set $fixed "bookie-timeout" "use cluster.bookies.settings" }}{{ end }}
+{{- if and $values.ingress.enabled (not (has .part (list "bookie" "zookeeper"))) (not (get .settings "http-proxy-passwords")) }}
+- {name: HEADRACE_HTTP_PROXY_PASSWORDS, value: deny}
+{{- end }}
 {{- range $name, $value := omit .settings "security" }}
 {{- if not (has $name ($.root.Files.Lines "settings.txt")) }}
 {{- fail (printf "unknown setting %q: headrace config lists all settings" $name) }}

@@ -347,6 +347,13 @@ final class ChartTest {
     }
 
     @Test
+    void deniesPasswordsThroughIngressByDefault() {
+        assertThat(ingress().call()).containsOnlyOnce("HEADRACE_HTTP_PROXY_PASSWORDS, value: deny");
+        assertThat(ingress().set("settings.http-proxy-passwords", "allow").call())
+                .doesNotContain("value: deny");
+    }
+
+    @Test
     void rejectsIngressWithoutAuthentication() throws IOException {
         assertThatThrownBy(ingress().set("settings.security", "tls")::call)
                 .hasMessageContaining("requires authentication");

@@ -55,7 +55,7 @@ final class MachineLifecycle {
         this.services = new ServiceManager(stack, layout, programs);
         this.hostName = stack.hostName(machine.name());
         services.createUser();
-        this.settings = new MachineSettings(stack, layout).write(machine.name(), machine.zone());
+        this.settings = new MachineSettings(stack, layout).write(machine.name(), machine.zone(), aws);
         this.probe = probes.apply(settings);
     }
 

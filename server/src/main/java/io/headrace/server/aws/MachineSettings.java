@@ -7,6 +7,8 @@ import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Path;
@@ -51,17 +53,30 @@ final class MachineSettings {
      *
      * @throws SettingsException if a setting is unknown or invalid, or would conflict with the stack
      */
-    Settings write(String machine, String zone) throws IOException {
+    Settings write(String machine, String zone, AwsCli aws) throws IOException, InterruptedException {
         Properties requested = requested(stack);
         rejectManaged(requested);
         StringBuilder text =
                 new StringBuilder("# Generated at each boot. To change it, update the stack's Settings parameter.\n");
-        defaults(machine, zone, requested)
-                .forEach((setting, value) ->
-                        text.append(setting.name()).append('=').append(value).append('\n'));
+        Map<Setting<?>, Object> values = defaults(machine, zone, requested);
+        if (!stack.list("PublicSubnets").isEmpty()) {
+            values.put(Settings.HTTP_PROXIES, loadBalancerNetworks(aws));
+            values.put(Settings.HTTP_PROXY_PASSWORDS, "deny");
+        }
+        values.forEach((setting, value) ->
+                text.append(setting.name()).append('=').append(value).append('\n'));
         // The last value of a setting applies.
         InstanceLayout.write(layout.settingsFile(), text + stack.settings() + "\n");
         return Settings.resolve(Map.of(), Map.of(), layout.settingsFile());
+    }
+
+    /** The load balancer's addresses change within its subnets. */
+    private String loadBalancerNetworks(AwsCli aws) throws IOException, InterruptedException {
+        JsonObject response = aws.call(
+                "ec2", "describe-subnets", JsonObject.of("SubnetIds", new JsonArray(stack.list("PublicSubnets"))));
+        return AwsCli.objects(response, "Subnets").stream()
+                .map(subnet -> subnet.getString("CidrBlock"))
+                .collect(Collectors.joining(","));
     }
 
     /** Returns the operator's settings without validating them. */

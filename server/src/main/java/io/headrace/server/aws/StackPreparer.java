@@ -120,7 +120,7 @@ public final class StackPreparer {
     private Settings checkSettings() throws IOException, InterruptedException {
         MachineSettings machine = new MachineSettings(stack, layout);
         Settings settings = machine.write(
-                StackParameters.MACHINES.get(0), stack.list("Zones").get(0));
+                StackParameters.MACHINES.get(0), stack.list("Zones").get(0), aws);
         files.installFromSource();
         validator.checkFiles(settings, layout);
         machine.loadSecurity(settings).close();

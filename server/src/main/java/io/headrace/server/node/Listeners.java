@@ -44,6 +44,7 @@ import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.GatewaySecurity;
 import io.headrace.verticles.gateway.GatewayVerticle;
 import io.headrace.verticles.gateway.LogoutStore;
+import io.headrace.verticles.gateway.ProxyPasswordFilter;
 import io.headrace.verticles.gateway.ResponseDeadline;
 import io.headrace.verticles.gateway.TableLogoutStore;
 import io.headrace.verticles.gateway.data.DataApi;
@@ -326,6 +327,9 @@ public final class Listeners {
             filters.route().handler(counters::count);
             HostHeaderValidator.mount(filters, settings, config);
             cors.mount(filters);
+            if (settings.get(Settings.HTTP_PROXY_PASSWORDS) == Settings.ProxyPasswords.DENY) {
+                ProxyPasswordFilter.mount(filters);
+            }
             ResponseDeadline.mount(filters, () -> report.get().problem());
             ApiRouter router = new ApiRouter(filters, gatewayVertx, gatewaySecurity);
             extraRoutes.mount(router);

@@ -102,6 +102,7 @@ final class FakeAccount implements ProgramRunner, DeploymentProbe {
                                 "Subnets=a1,b1,c1",
                                 "Zones=a,b,c",
                                 "RouteTables=",
+                                "PublicSubnets=",
                                 "ReleaseSha256=abc",
                                 "Settings=",
                                 "ConfigurationPrefix=",

@@ -4,8 +4,10 @@ package io.headrace.server.aws;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.server.settings.Settings;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,6 +45,24 @@ final class MachineLifecycleTest {
         started("one");
 
         assertThat(account.commandsWith("mkfs")).hasSize(formats);
+    }
+
+    @Test
+    void trustsOnlyLoadBalancerSubnetsAndDeniesPasswordsThere() throws Exception {
+        assertThat(launch("one").settings().get(Settings.HTTP_PROXIES)).isEmpty();
+        account.respond(
+                "describe-subnets", "{'Subnets': [{'CidrBlock': '10.0.8.0/24'}, {'CidrBlock': '10.0.9.0/24'}]}");
+        Settings settings = launch("one", "PublicSubnets=a2,b2").settings();
+        assertThat(account.requestsOf("describe-subnets").get(0).getJsonArray("SubnetIds"))
+                .containsExactly("a2", "b2");
+        assertThat(settings.get(Settings.HTTP_PROXIES))
+                .anyMatch(network -> network.matches(new InetSocketAddress("10.0.9.7", 0)))
+                .noneMatch(network -> network.matches(new InetSocketAddress("10.0.1.7", 0)));
+        assertThat(settings.get(Settings.HTTP_PROXY_PASSWORDS)).isEqualTo(Settings.ProxyPasswords.DENY);
+        assertThat(launch("one", "PublicSubnets=a2,b2", "Settings=http-proxy-passwords=allow")
+                        .settings()
+                        .get(Settings.HTTP_PROXY_PASSWORDS))
+                .isEqualTo(Settings.ProxyPasswords.ALLOW);
     }
 
     @Test

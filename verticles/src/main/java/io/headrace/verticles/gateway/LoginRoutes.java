@@ -14,7 +14,7 @@ import java.util.Set;
 
 /** HTTP routes for browser login and logout, and for querying the current principal. */
 final class LoginRoutes {
-    private static final String LOGIN = "/v1/login";
+    static final String LOGIN = "/v1/login";
 
     private final HttpAuthHandler auth;
 

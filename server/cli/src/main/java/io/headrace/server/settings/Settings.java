@@ -230,6 +230,19 @@ public final class Settings {
             "Reverse proxies and load balancers that are trusted to supply the client's address in X-Forwarded-For."
                     + " The address appears in the audit trail, and identifies a client before it logs in.");
 
+    /** Whether forwarded HTTP requests may log in with a password. */
+    public enum ProxyPasswords {
+        ALLOW,
+        DENY
+    }
+
+    public static final Setting<ProxyPasswords> HTTP_PROXY_PASSWORDS = Setting.choice(
+            "http-proxy-passwords",
+            EnumSet.allOf(ProxyPasswords.class),
+            ProxyPasswords.ALLOW,
+            "Whether HTTP requests with X-Forwarded-For may log in with a password. Use deny for a public proxy,"
+                    + " whose clients then need a ticket or an access token.");
+
     public static final Setting<Optional<Integer>> SEGMENTS_PARTITIONS = Setting.optionalNumber(
             "segments-partitions",
             1,
@@ -576,6 +589,7 @@ public final class Settings {
             HTTP_MESSAGE_KIB,
             HTTP_ORIGINS,
             HTTP_PROXIES,
+            HTTP_PROXY_PASSWORDS,
             SEGMENTS_PARTITIONS,
             STREAMS_PARTITIONS,
             EVENT_LOOPS,

@@ -39,12 +39,17 @@ public final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseabl
     }
 
     public TestWebSocketPeer(boolean isReading, String protocol, URI uri) {
+        this(isReading, protocol, uri, GatewayTest.HTTP.newWebSocketBuilder());
+    }
+
+    /** Connects as a proxy does for the client at an address. */
+    public TestWebSocketPeer(URI uri, String address) {
+        this(true, JSON, uri, GatewayTest.HTTP.newWebSocketBuilder().header("X-Forwarded-For", address));
+    }
+
+    private TestWebSocketPeer(boolean isReading, String protocol, URI uri, WebSocket.Builder builder) {
         this.isReading = isReading;
-        socket = GatewayTest.HTTP
-                .newWebSocketBuilder()
-                .subprotocols(protocol)
-                .buildAsync(uri, this)
-                .join();
+        socket = builder.subprotocols(protocol).buildAsync(uri, this).join();
         assertThat(socket.getSubprotocol()).isEqualTo(protocol);
     }
 

@@ -24,6 +24,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -54,7 +55,7 @@ final class IsolationFixture implements AutoCloseable {
     private final String otherTicket;
     private int round;
 
-    IsolationFixture(Path directory) throws Exception {
+    IsolationFixture(Path directory, String... options) throws Exception {
         Path file = directory.resolve("accounts");
         AccountFile accounts = new AccountFile(file, 1);
         accounts.add("admin", "admin");
@@ -63,8 +64,10 @@ final class IsolationFixture implements AutoCloseable {
             accounts.add(account, account);
             accounts.grant(account, "prn::/scope:" + account + "*", Level.READ_UPDATE);
         }
+        List<String> arguments = new ArrayList<>(List.of("--security", "proxy", "--accounts", file.toString()));
+        arguments.addAll(List.of(options));
         server = ServerProcess.standalone(
-                "-Xmx512m", directory, directory.resolve("data"), "--security", "proxy", "--accounts", file.toString());
+                "-Xmx512m", directory, directory.resolve("data"), arguments.toArray(String[]::new));
         try {
             addresses = server.awaitReady();
             createScope("site");
