@@ -1,10 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.audit;
 
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.security.AccessService;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.AuditEvent.Kind;
 import io.headrace.security.AuditTrail;
 import io.headrace.security.Principal;
+import io.headrace.server.audit.AuditQueue.Line;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Buffers pending audit events as JSON lines. Adding an event never blocks: if the buffer is full, the event is dropped
+ * Buffers pending audit events as JSON lines. Adding an event never blocks: if its owner's share is full, the event is dropped
  * and counted.
  *
  * <p>Clients authenticate on every call and retry denied requests, so duplicates are suppressed. Identical logins
@@ -25,8 +29,13 @@ import org.slf4j.LoggerFactory;
  * at the end of the minute.
  */
 public final class AuditLog implements AuditTrail {
-    /** Maximum number of distinct events tracked for deduplication. Untracked events are always written. */
-    private static final int MAX_TRACKED_EVENTS = 1_000;
+    /** Limits the distinct events that are tracked for deduplication. Untracked events are always written. */
+    private static final long MAX_TRACKED_BYTES = 4L << 20;
+
+    /** An estimate for a tracked event, without the text that a client chooses. */
+    private static final int EVENT_BYTES = 256;
+
+    private static final int MAX_TICKET_LOGINS_PER_MINUTE = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
@@ -37,6 +46,8 @@ public final class AuditLog implements AuditTrail {
     /** Occurrences of each login and denial in the current minute. */
     private final Map<AuditEvent, Integer> occurrences = new ConcurrentHashMap<>();
 
+    private final ByteBudget tracked = new ByteBudget(MAX_TRACKED_BYTES);
+    private final LongAdder ticketLogins = new LongAdder();
     private final LongAdder dropped = new LongAdder();
 
     /**
@@ -66,24 +77,48 @@ public final class AuditLog implements AuditTrail {
 
     /** A site can have more visitors than are tracked. Each of their requests would then be written, and displace other events. */
     private boolean isExcessTicketLogin(AuditEvent event) {
-        return event.kind() == Kind.LOGIN
-                && !event.subject().isEmpty()
-                && occurrences.size() >= MAX_TRACKED_EVENTS / 10
-                && !occurrences.containsKey(event);
+        if (event.kind() != Kind.LOGIN || event.subject().isEmpty() || occurrences.containsKey(event)) {
+            return false;
+        }
+        ticketLogins.increment();
+        return ticketLogins.sum() > MAX_TICKET_LOGINS_PER_MINUTE;
     }
 
     private boolean isNew(AuditEvent event) {
         if (event.kind() == Kind.CHANGED) {
             return true;
         }
-        if (occurrences.containsKey(event)) {
-            return event.kind() != Kind.LOGIN && occurrences.merge(event, 1, Integer::sum) == 1;
+        if (event.kind() == Kind.LOGIN && occurrences.containsKey(event)) {
+            return false;
         }
-        return occurrences.size() >= MAX_TRACKED_EVENTS || occurrences.merge(event, 1, Integer::sum) == 1;
+        Integer count = occurrences.compute(event, (key, previous) -> {
+            if (previous != null) {
+                return previous + 1;
+            }
+            return tracked.shareOf(ownerOf(event)).tryReserve(sizeOf(event)) ? 1 : null;
+        });
+        return count == null || count == 1;
+    }
+
+    /** A failed login names its victim, and an invalid token names nobody, so both belong to the address. */
+    private static BudgetOwner ownerOf(AuditEvent event) {
+        boolean isAnonymous =
+                event.kind() == Kind.LOGIN_REFUSED || event.principal().equals(AccessService.ANONYMOUS.id());
+        return isAnonymous
+                ? BudgetOwner.ofAddress(event.address())
+                : new BudgetOwner(event.principal(), event.subject());
+    }
+
+    private static int sizeOf(AuditEvent event) {
+        return EVENT_BYTES
+                + event.principal().length()
+                + event.subject().length()
+                + event.operation().length()
+                + event.resource().length();
     }
 
     private void put(AuditEvent event, int repeated) {
-        if (!lines.offer(toJson(event, repeated).encode())) {
+        if (!lines.offer(new Line(ownerOf(event), toJson(event, repeated).encode()))) {
             countDropped();
         }
     }
@@ -115,21 +150,26 @@ public final class AuditLog implements AuditTrail {
 
     /** Starts a new deduplication window and emits the repeat counts of the previous one. */
     void rollWindow() {
+        ticketLogins.reset();
         for (AuditEvent event : List.copyOf(occurrences.keySet())) {
             Integer count = occurrences.remove(event);
-            if (count != null && count > 1) {
+            if (count == null) {
+                continue;
+            }
+            tracked.shareOf(ownerOf(event)).release(sizeOf(event));
+            if (count > 1) {
                 put(event, count - 1);
             }
         }
     }
 
     /** Removes and returns all queued events. They count against the capacity until {@link #release} is called. */
-    List<String> drain() {
+    List<Line> drain() {
         return lines.drain();
     }
 
     /** Releases the capacity held by the given events. */
-    void release(List<String> drained) {
+    void release(List<Line> drained) {
         lines.release(drained);
     }
 
@@ -139,7 +179,7 @@ public final class AuditLog implements AuditTrail {
      */
     public void logUnwritten() {
         rollWindow();
-        drain().forEach(line -> LOG.warn("Audit event not written before shutdown: {}", line));
+        drain().forEach(line -> LOG.warn("Audit event not written before shutdown: {}", line.json()));
     }
 
     /** Counts an event that was dropped because this queue or the stream's queue was full. */

@@ -12,6 +12,7 @@ import io.headrace.client.StreamRecord;
 import io.headrace.codecs.name.Names;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.security.SecretFiles;
+import io.headrace.server.audit.AuditQueue.Line;
 import io.reactivex.rxjava3.core.Flowable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +67,7 @@ public final class AuditWriter implements AutoCloseable {
     private @Nullable EventWriter<String> stream;
 
     /** The events currently being written to the stream. */
-    private final List<String> inFlight = new ArrayList<>();
+    private final List<Line> inFlight = new ArrayList<>();
 
     /**
      * Creates and starts a writer.
@@ -94,16 +95,16 @@ public final class AuditWriter implements AutoCloseable {
         if (System.nanoTime() - windowStartNanos > MINUTE_NANOS) {
             rollWindow();
         }
-        List<String> lines = log.drain();
+        List<Line> lines = log.drain();
         if (lines.isEmpty()) {
             return;
         }
-        for (String line : lines) {
+        for (Line line : lines) {
             if (!streamQueue.offer(line)) {
                 log.countDropped();
             }
         }
-        file.ifPresent(path -> writeToFile(path, lines));
+        file.ifPresent(path -> writeToFile(path, lines.stream().map(Line::json).toList()));
         log.release(lines);
     }
 
@@ -144,7 +145,9 @@ public final class AuditWriter implements AutoCloseable {
             writer = client.writer(STREAM, Serializers.utf8());
             stream = writer;
         }
-        writer.writeAll(Flowable.fromIterable(List.copyOf(inFlight)).map(StreamRecord::of))
+        writer.writeAll(Flowable.fromIterable(List.copyOf(inFlight))
+                        .map(Line::json)
+                        .map(StreamRecord::of))
                 .blockingAwait();
     }
 

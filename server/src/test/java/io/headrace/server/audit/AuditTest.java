@@ -16,6 +16,7 @@ import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Permission;
 import io.headrace.security.Resource;
 import io.headrace.server.TestServer;
+import io.headrace.server.audit.AuditQueue.Line;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ final class AuditTest {
     private final AuditLog log = new AuditLog("server", InstantSource.system());
 
     private List<String> fetch() {
-        return kinds(log.drain());
+        return kinds(log.drain().stream().map(Line::json).toList());
     }
 
     private static List<String> kinds(List<String> lines) {
@@ -76,11 +77,26 @@ final class AuditTest {
         for (; log.dropped() < 3; added++) {
             log.add(CHANGE);
         }
-        List<String> kept = log.drain();
+        List<Line> kept = log.drain();
         assertThat(kept).hasSize(added - 3);
         log.release(kept);
         log.add(CHANGE);
         assertThat(fetch()).hasSize(1);
+    }
+
+    @Test
+    void keepsAndDeduplicatesEventsOfOthersDuringFlood() {
+        Origin flood = new Origin(Origin.HTTP, "192.0.2.1");
+        for (int i = 0; i < 40_000; i++) {
+            log.add(AuditEvent.loginFailed(flood, "user:" + i, ""));
+        }
+        long dropped = log.dropped();
+        for (int i = 0; i < 3; i++) {
+            log.add(AuditEvent.loginFailed(FROM, "user:1", "Authentication failed"));
+        }
+        log.add(CHANGE);
+        assertThat(log.dropped()).isPositive().isEqualTo(dropped);
+        assertThat(fetch()).hasSize((int) (40_002 - dropped));
     }
 
     @Test

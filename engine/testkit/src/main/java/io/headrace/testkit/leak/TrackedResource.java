@@ -17,7 +17,8 @@ final class TrackedResource {
             "org.apache.bookkeeper.",
             "org.apache.zookeeper.",
             // Listeners can still log events after the audit writer has stopped.
-            ".AuditQueue.");
+            ".AuditQueue.",
+            ".AuditLog.");
 
     private static final int REPORTED_FRAMES = 12;
 
