@@ -84,6 +84,7 @@ public final class GatewayVerticle extends VerticleBase {
         ApiRouter routes = routerFactory.get();
         router = routes;
         routes.owners().register("unsent HTTP data", unsentBudget);
+        routes.owners().register("request headers", heads);
         return vertx.createHttpServer(listener.tls().configure(serverOptions()))
                 .connectionHandler(this::accept)
                 .invalidRequestHandler(request -> {
