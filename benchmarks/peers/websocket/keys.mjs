@@ -2,25 +2,18 @@
 
 // Measures subscribers that each select their own key: node keys.mjs DISTRIBUTION DIRECTORY SECONDS
 
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { countEvents, open, payload, request, startHeadrace } from './servers.mjs'
+import { countEvents, cpuMicros, open, payload, request, startHeadrace } from './servers.mjs'
 
 const [home, work, seconds] = process.argv.slice(2)
 const CROWD = 5_000
 const RATES = [1_000, 100]
 const CONNECT_BATCH = 100
-const MICROS_PER_TICK = 10_000
 
 const server = await startHeadrace(home, `${work}/data`)
 const { host } = new URL(server.health)
 const connect = () => open(`ws://${host}/v1/socket`, 'headrace.json.v2')
 const keyOf = user => `user-${user}/`
-
-function cpuMicros() {
-  const fields = readFileSync(`/proc/${server.child.pid}/stat`, 'utf8').split(' ')
-  return (Number(fields[13]) + Number(fields[14])) * MICROS_PER_TICK
-}
 
 async function createRecords(streamName) {
   const scalingPolicy = { type: 'FIXED_NUM_SEGMENTS', minSegments: 4 }
@@ -51,7 +44,7 @@ async function measure(subscribers) {
   }
 
   async function run(rate, millis) {
-    const [first, cpu, start] = [sent, cpuMicros(), performance.now()]
+    const [first, cpu, start] = [sent, cpuMicros(server), performance.now()]
     for (let elapsed = 0; elapsed < millis; elapsed = performance.now() - start) {
       for (; sent - first < (elapsed * rate) / 1000; sent++) {
         const key = keyOf(sent % subscribers)
@@ -63,7 +56,7 @@ async function measure(subscribers) {
       if (performance.now() - start > 10 * millis) throw new Error(`only ${delivered} of ${sent} events arrived`)
       await sleep(10)
     }
-    return (cpuMicros() - cpu) / (sent - first)
+    return (cpuMicros(server) - cpu) / (sent - first)
   }
 
   while (sockets.length < subscribers) {

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { countEvents, startHeadrace, startNats } from './servers.mjs'
+import { countEvents, cpuMicros, startHeadrace, startNats } from './servers.mjs'
 
 const [work, rounds, home, baseline] = process.argv.slice(2)
 const WARM_UP_MILLIS = 8_000
@@ -15,12 +15,6 @@ const FIRST_WARM_UP_MILLIS = 20_000
 const MEASURE_MILLIS = 4_000
 const BATCH = 100
 const WINDOW = 5_000
-const MICROS_PER_TICK = 10_000
-
-function cpuMicros({ child }) {
-  const fields = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(' ')
-  return (Number(fields[13]) + Number(fields[14])) * MICROS_PER_TICK
-}
 
 const residentMib = ({ child }) => /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))[1] / 1024
 

@@ -5,9 +5,10 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import WebSocket from 'ws'
 
+const MICROS_PER_TICK = 10_000
 const MARKER = '~'
 // Events of 100 bytes that repeat only after 10 MB, which is more than a compression window.
 const TEXT = randomBytes(7_425_000).toString('base64url')
@@ -26,6 +27,11 @@ function occurrences(buffer, text) {
 
 export const countEvents = buffer => occurrences(buffer, MARKER.charCodeAt(0))
 
+export function cpuMicros({ child }) {
+  const fields = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(' ')
+  return (Number(fields[13]) + Number(fields[14])) * MICROS_PER_TICK
+}
+
 /** Starts a process, and returns it with the address that it prints when it is ready. */
 function launch(command, args, addressPattern) {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -43,8 +49,8 @@ function launch(command, args, addressPattern) {
   })
 }
 
-export async function open(url, protocol) {
-  const socket = new WebSocket(url, protocol, { perMessageDeflate: false, skipUTF8Validation: true })
+export async function open(url, protocol, options) {
+  const socket = new WebSocket(url, protocol, { perMessageDeflate: false, skipUTF8Validation: true, ...options })
   await once(socket, 'open')
   return socket
 }
@@ -60,12 +66,15 @@ export function request(socket, message, expected) {
   })
 }
 
-export async function startHeadrace(home, data) {
-  const { child, address } = await launch(
+export const launchHeadrace = (home, data, ...options) =>
+  launch(
     `${home}/headrace`,
-    ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0'],
+    ['standalone', '--data', data, '--controller-port', '0', '--store-port', '0', '--http-port', '0', ...options],
     /READY .*"http":"([^"]+)"/
   )
+
+export async function startHeadrace(home, data) {
+  const { child, address } = await launchHeadrace(home, data)
   async function post(path, body) {
     const response = await fetch(`http://${address}/v1/${path}`, {
       method: 'POST',
