@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Durable, non-overlapping set of a partition's known damaged ranges. Reads consult the table only after a storage read
- * fails, so a restored chunk is readable immediately, even if its range was skipped.
+ * fails, so a restored chunk is readable immediately, even if its range was skipped. The exception is the range of an
+ * invalid event: its bytes are intact, but would make readers misread the events after it.
  */
 public final class DamageTable {
     private static final Logger LOG = LoggerFactory.getLogger(DamageTable.class);
@@ -71,26 +72,80 @@ public final class DamageTable {
                 false,
                 damage.cause());
         if (fits) {
-            new TierRecord.DamageRecorded(range).logTo(turn);
-            turn.afterCommit(() -> LOG.error(
-                    "Segment {} is damaged from offset {} to {}: {}",
-                    range.segment(),
-                    range.from(),
-                    range.to(),
-                    range.cause()));
+            record(range, turn);
         }
         return range;
+    }
+
+    private static void record(DamagedRange range, Turn<SegmentCommand, SegmentReply> turn) {
+        new TierRecord.DamageRecorded(range).logTo(turn);
+        turn.afterCommit(() -> LOG.error(
+                "Segment {} is damaged from offset {} to {}: {}",
+                range.segment(),
+                range.from(),
+                range.to(),
+                range.cause()));
     }
 
     boolean affects(long segment) {
         return !overlapping(segment, 0, Long.MAX_VALUE).isEmpty();
     }
 
-    /** Clears any damage recorded for a range that was read successfully. */
+    /** Clears any chunk damage recorded for a range that was read successfully. */
     public void markVerified(long segment, long from, long to, Turn<SegmentCommand, SegmentReply> turn) {
-        if (!overlapping(segment, from, to).isEmpty()) {
-            new TierRecord.DamageCleared(segment, from, to).logTo(turn);
+        for (DamagedRange range : overlapping(segment, from, to)) {
+            if (!range.isInvalidEvent()) {
+                new TierRecord.DamageCleared(segment, Math.max(from, range.from()), Math.min(to, range.to()))
+                        .logTo(turn);
+            }
         }
+    }
+
+    /** Returns the first range of an invalid event that overlaps the given range, or null. */
+    @Nullable
+    DamagedRange findInvalidEvent(long segment, long from, long to) {
+        return ranges.isEmpty()
+                ? null
+                : overlapping(segment, from, to).stream()
+                        .filter(DamagedRange::isInvalidEvent)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    void markInvalidEvent(
+            Segment segment,
+            SegmentCommand.MarkInvalidEvent command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        long from = command.offset();
+        if (from >= segment.startOffset
+                && from < segment.length
+                && findInvalidEvent(segment.id, from, from + 1) == null) {
+            if (ranges.size() >= MAX_RANGES) {
+                turn.reply(
+                        replyTo,
+                        new SegmentReply.BadArgument("segment " + segment.name + " has an invalid event at offset "
+                                + from + ", but its partition already lists " + MAX_RANGES
+                                + " damaged ranges; truncate the stream"));
+                return;
+            }
+            long to = segment.times.nextEventBoundary(from + 1, segment.length);
+            record(new DamagedRange(segment.id, segment.name, from, to, to, false, DamagedRange.INVALID_EVENT), turn);
+        }
+        turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+    }
+
+    void clearInvalidEvents(
+            Segment segment,
+            SegmentCommand.ClearInvalidEvents command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        for (DamagedRange range : overlapping(segment.id, 0, Long.MAX_VALUE)) {
+            if (range.isInvalidEvent()) {
+                new TierRecord.DamageCleared(segment.id, range.from(), range.to()).logTo(turn);
+            }
+        }
+        turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
     }
 
     void skip(

@@ -2,7 +2,7 @@
 package io.headrace.engine.segments;
 
 /**
- * A range of a segment that is corrupt or missing in long-term storage.
+ * A range of a segment that is corrupt or missing in long-term storage, or that starts with an invalid event.
  *
  * @param segmentId the segment ID within its partition
  * @param segment the qualified segment name
@@ -14,6 +14,13 @@ package io.headrace.engine.segments;
  */
 public record DamagedRange(
         long segmentId, String segment, long from, long to, long resumeOffset, boolean skipped, String cause) {
+    /** Identifies the ranges of invalid events in logs and snapshots, so it must not change. */
+    static final String INVALID_EVENT = "invalid event frame";
+
+    boolean isInvalidEvent() {
+        return cause.equals(INVALID_EVENT);
+    }
+
     DamagedRange withOffsets(long newFrom, long newTo) {
         return new DamagedRange(segmentId, segment, newFrom, newTo, resumeOffset, skipped, cause);
     }

@@ -151,6 +151,28 @@ public sealed interface SegmentCommand {
     /** Allows readers to skip a damaged range. The offsets must match a listed range exactly. */
     record SkipDamage(String segment, long from, long to) implements SegmentCommand {}
 
+    /** Looks up a segment by an ID that {@link Verify} or this command returned. Reply: {@link SegmentReply.Listed}. */
+    record ListSegment(long segmentId) implements SegmentCommand {
+        @Override
+        public String segment() {
+            return "";
+        }
+    }
+
+    /**
+     * Follows the event headers in up to 2 MiB of a segment, passing over damaged ranges. Reply:
+     * {@link SegmentReply.EventsWalked}.
+     *
+     * @param until the offset at which the walk ends, unless the segment is shorter
+     */
+    record WalkEvents(String segment, EventCursor from, long until) implements SegmentCommand {}
+
+    /** Records the range from an invalid event to the next known event boundary as damaged. */
+    record MarkInvalidEvent(String segment, long offset) implements SegmentCommand {}
+
+    /** Reverts every {@link MarkInvalidEvent} of a segment. */
+    record ClearInvalidEvents(String segment) implements SegmentCommand {}
+
     /** A read-only query on one segment. */
     sealed interface Query extends SegmentCommand {}
 

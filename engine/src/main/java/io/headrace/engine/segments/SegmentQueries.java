@@ -43,4 +43,14 @@ final class SegmentQueries {
         });
         return new SegmentReply.Attributes(found, next);
     }
+
+    static SegmentReply list(SegmentsState state, long id) {
+        Segment segment = state.find(id);
+        long nextId = state.rows().nextId(id);
+        if (segment == null) {
+            return new SegmentReply.Listed("", nextId);
+        }
+        state.onScanned(segment);
+        return new SegmentReply.Listed(segment.length > segment.startOffset ? segment.name : "", nextId);
+    }
 }

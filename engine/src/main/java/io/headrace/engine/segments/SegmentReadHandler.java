@@ -129,6 +129,14 @@ final class SegmentReadHandler {
             boolean woken) {
         ReplyCapacity capacity = ReplyCapacity.of(replyTo);
         int limit = Math.min(Math.min(command.maxLength(), MAX_LENGTH), capacity.availableBytes());
+        DamagedRange invalid = damage.findInvalidEvent(segment.id, command.offset(), command.offset() + limit);
+        if (invalid != null) {
+            if (invalid.from() <= command.offset()) {
+                turn.reply(replyTo, new SegmentReply.Damaged(invalid));
+                return;
+            }
+            limit = (int) (invalid.from() - command.offset());
+        }
         PieceReader.Result result = reader.read(segment, command.offset(), limit, turn);
         if (result instanceof PieceReader.Data found) {
             int length = found.bytes().readableBytes();

@@ -100,6 +100,28 @@ public sealed interface SegmentReply {
     record Attributes(
             List<AttributeValue> attributes, @Nullable UUID next) implements SegmentReply {}
 
+    /**
+     * One step of a segment listing.
+     *
+     * @param name empty if the segment no longer exists or has no bytes
+     * @param nextId 0 at the end of the partition
+     */
+    record Listed(String name, long nextId) implements SegmentReply {}
+
+    /** One step of a walk along event headers. */
+    record EventsWalked(EventCursor cursor, Outcome outcome) implements SegmentReply {
+        /** Why the step stopped at its cursor. */
+        public enum Outcome {
+            /** The walk continues at the cursor. */
+            MORE,
+            FINISHED,
+            /** The end of the walk lies inside the event at the cursor. */
+            INSIDE_EVENT,
+            /** The event at the cursor has no valid header, or extends beyond the end of its append. */
+            INVALID_EVENT
+        }
+    }
+
     /** An attribute of a segment. */
     record AttributeValue(UUID id, long value) {}
 

@@ -141,6 +141,15 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         register(SegmentCommand.Truncate.class, Kind.BYTES, SegmentsMachine::truncate);
         register(SegmentCommand.Skip.class, Kind.BYTES, mirrored::skip);
         register(SegmentCommand.SkipDamage.class, Kind.BYTES, state.damage()::skip);
+        register(
+                SegmentCommand.WalkEvents.class,
+                Kind.BYTES,
+                (segment, walk, replyTo, turn) -> EventWalkStep.execute(segment, state.damage(), walk, replyTo, turn));
+        register(SegmentCommand.MarkInvalidEvent.class, Kind.BYTES, state.damage()::markInvalidEvent);
+        register(SegmentCommand.ClearInvalidEvents.class, Kind.BYTES, state.damage()::clearInvalidEvents);
+        commands.put(
+                SegmentCommand.ListSegment.class,
+                (list, replyTo, turn) -> turn.reply(replyTo, SegmentQueries.list(state, list.segmentId())));
         register(SegmentCommand.Release.class, Kind.ANY, mirrored::release);
         register(SegmentCommand.ClaimTable.class, Kind.TABLE, mirrored::claimTable);
         register(SegmentCommand.MirrorCall.class, Kind.ANY, this::executeMirrorCall);

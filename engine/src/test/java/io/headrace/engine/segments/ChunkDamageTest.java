@@ -196,4 +196,15 @@ class ChunkDamageTest {
         assertThat(readUntilDamage().cause()).contains(file.getFileName().toString());
         partition.assertContents(FIRST, 2 * APPEND_BYTES);
     }
+
+    @Test
+    void keepsInvalidEventAfterRestartAndChecksumVerification() {
+        partition.execute(new SegmentCommand.MarkInvalidEvent(FIRST, 10));
+        partition.crash();
+        verify();
+        assertThat(readUntilDamage().from()).isEqualTo(10);
+
+        partition.execute(new SegmentCommand.ClearInvalidEvents(FIRST));
+        partition.assertContents(FIRST, 0);
+    }
 }

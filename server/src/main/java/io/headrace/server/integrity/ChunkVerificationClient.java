@@ -37,8 +37,8 @@ public final class ChunkVerificationClient {
         return submit(index(partition), new SegmentCommand.ListDamage(), SegmentReply.DamageList.class);
     }
 
-    Future<SegmentReply.Ok> skip(SegmentCommand.SkipDamage command) {
-        return submit(partitions.indexOf(command.segment()), command, SegmentReply.Ok.class);
+    Future<SegmentReply.Listed> list(String partition, long segmentId) {
+        return submit(index(partition), new SegmentCommand.ListSegment(segmentId), SegmentReply.Listed.class);
     }
 
     private int index(String partition) {
@@ -47,6 +47,10 @@ public final class ChunkVerificationClient {
             throw new ProblemException(404, "segments partition " + partition + " does not exist");
         }
         return index;
+    }
+
+    <T> Future<T> submit(SegmentCommand command, Class<T> expected) {
+        return submit(partitions.indexOf(command.segment()), command, expected);
     }
 
     private <T> Future<T> submit(int partition, SegmentCommand command, Class<T> expected) {

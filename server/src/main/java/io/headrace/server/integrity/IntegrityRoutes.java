@@ -31,12 +31,17 @@ public final class IntegrityRoutes {
     private static final long REQUEST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final ChunkVerificationClient chunks;
+    private final EventVerifier events;
     private final CheckpointVerificationService checkpoints;
     private final List<String> streamsPartitions;
 
     public IntegrityRoutes(
-            ChunkVerificationClient chunks, CheckpointVerificationService checkpoints, List<String> streamsPartitions) {
+            ChunkVerificationClient chunks,
+            EventVerifier events,
+            CheckpointVerificationService checkpoints,
+            List<String> streamsPartitions) {
         this.chunks = chunks;
+        this.events = events;
         this.checkpoints = checkpoints;
         this.streamsPartitions = List.copyOf(streamsPartitions);
     }
@@ -47,6 +52,7 @@ public final class IntegrityRoutes {
                 .handler(request -> respond(
                         request,
                         Future.succeededFuture(new JsonObject()
+                                .put("verifiesEvents", events.isSupported())
                                 .put("segments", new JsonArray(chunks.partitions()))
                                 .put("streams", new JsonArray(streamsPartitions)))));
         router.get("/v1/integrity/:partition/damage", Operation.ADMINISTER)
@@ -56,6 +62,8 @@ public final class IntegrityRoutes {
         router.post("/v1/integrity/:partition/chunks", Operation.ADMINISTER).handler(this::verifyChunks);
         router.post("/v1/integrity/:partition/checkpoints", Operation.ADMINISTER)
                 .handler(this::verifyCheckpoints);
+        router.post("/v1/integrity/:partition/events", Operation.ADMINISTER).handler(this::verifyEvents);
+        router.post("/v1/integrity/clear", Operation.SKIP_DAMAGE).handler(this::clear);
         router.post("/v1/integrity/skip", Operation.SKIP_DAMAGE).handler(this::skip);
     }
 
@@ -106,6 +114,36 @@ public final class IntegrityRoutes {
         });
     }
 
+    private void verifyEvents(RoutingContext request) {
+        JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segmentId", "offset", "streams"));
+        verifyEventsFrom(
+                request,
+                EventVerifier.Position.of(
+                        body.number("segmentId", 0, Long.MAX_VALUE - 1), body.number("offset", 0, Long.MAX_VALUE - 1)),
+                body.texts("streams"),
+                System.nanoTime());
+    }
+
+    private void verifyEventsFrom(
+            RoutingContext request, EventVerifier.Position from, Set<String> streams, long startNanos) {
+        onLoop(request, events.step(request.pathParam("partition"), from, streams), next -> {
+            // A response cannot describe a position inside a header.
+            if (next.cursor().headerBytes() > 0
+                    || (next.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS)) {
+                verifyEventsFrom(request, next, streams, startNanos);
+            } else {
+                HttpResponses.json(
+                        request.request(),
+                        200,
+                        JsonObject.of(
+                                "segmentId",
+                                next.segmentId(),
+                                "offset",
+                                next.cursor().offset()));
+            }
+        });
+    }
+
     private void verifyCheckpoints(RoutingContext request) {
         String partition = request.pathParam("partition");
         if (!chunks.partitions().contains(partition) && !streamsPartitions.contains(partition)) {
@@ -124,12 +162,21 @@ public final class IntegrityRoutes {
         JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segment", "from", "to"));
         SegmentCommand.SkipDamage command = new SegmentCommand.SkipDamage(
                 body.text("segment"), body.number("from", 0, Long.MAX_VALUE), body.number("to", 0, Long.MAX_VALUE));
+        changeDamage(request, command);
+    }
+
+    private void clear(RoutingContext request) {
+        JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segment"));
+        changeDamage(request, new SegmentCommand.ClearInvalidEvents(body.text("segment")));
+    }
+
+    private void changeDamage(RoutingContext request, SegmentCommand command) {
         Action action = SegmentName.parse(command.segment())
                 .map(name -> Operation.SKIP_DAMAGE.on(name.scope(), name.stream()))
                 .orElse(Operation.SKIP_DAMAGE.on("", command.segment()));
         respond(
                 request,
-                HttpAuthHandler.auditChange(request, action, chunks.skip(command))
+                HttpAuthHandler.auditChange(request, action, chunks.submit(command, SegmentReply.Ok.class))
                         .map(new JsonObject()));
     }
 

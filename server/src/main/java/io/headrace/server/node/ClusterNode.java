@@ -25,6 +25,7 @@ import io.headrace.server.health.HealthReporter;
 import io.headrace.server.health.NodeConditionMonitor;
 import io.headrace.server.integrity.CheckpointVerificationService;
 import io.headrace.server.integrity.ChunkVerificationClient;
+import io.headrace.server.integrity.EventVerifier;
 import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.ScrubPositions;
 import io.headrace.server.integrity.Scrubber;
@@ -266,6 +267,10 @@ public final class ClusterNode {
         metrics.metrics().add(scrubber::addTo);
         IntegrityRoutes integrity = new IntegrityRoutes(
                 chunkChecks,
+                new EventVerifier(
+                        chunkChecks,
+                        all.streams,
+                        () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION)),
                 CheckpointVerificationService.start(vertx, checkpoints, self.node(), all.state::ownerOf),
                 partitions.streamsNames());
         NodeInfo nodeInfo = startListeners(joined, self.node(), all, wire, health, metrics, integrity)
@@ -353,6 +358,7 @@ public final class ClusterNode {
     private int startController(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
         ControlVerticle control = listeners.startController(vertx, all.streams, all.segments, all.state);
         metrics.addController(control.counters(), control.mirrorLags());
+        control.setEventWalkCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
         control.setHistoryCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.HISTORY_EXPIRY));
         control.setProblemSource(() -> {
             try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {

@@ -22,6 +22,7 @@ import io.headrace.server.debug.DoctorRoute;
 import io.headrace.server.health.HealthReporter;
 import io.headrace.server.integrity.CheckpointVerificationService;
 import io.headrace.server.integrity.ChunkVerificationClient;
+import io.headrace.server.integrity.EventVerifier;
 import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.ScrubPositions;
 import io.headrace.server.integrity.Scrubber;
@@ -203,6 +204,7 @@ public final class StandaloneServer {
         metrics.metrics().add(scrubber::addTo);
         IntegrityRoutes integrity = new IntegrityRoutes(
                 chunkChecks,
+                new EventVerifier(chunkChecks, streams, () -> true),
                 CheckpointVerificationService.start(vertx, checkpoints, "local", partition -> "local"),
                 partitions.streamsNames());
         HeadraceClient client = listeners.createInternalClient(

@@ -109,6 +109,7 @@ public final class ControlVerticle extends VerticleBase {
     private @Nullable HttpServer server;
     private volatile Callable<List<ReportedProblem>> problems = List::of;
     private volatile BooleanSupplier supportsHistory = () -> true;
+    private volatile BooleanSupplier supportsEventWalks = () -> true;
 
     /**
      * Creates the verticle. It starts listening when deployed.
@@ -158,6 +159,11 @@ public final class ControlVerticle extends VerticleBase {
         supportsHistory = condition;
     }
 
+    /** Checks the cuts of truncations only while a thread-safe condition holds. */
+    public void setEventWalkCondition(BooleanSupplier condition) {
+        supportsEventWalks = condition;
+    }
+
     /** Returns the bound port. Available only after startup. */
     public int port() {
         HttpServer started = server;
@@ -198,7 +204,11 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     private void submit(StreamCommand command, ReplyTo<StreamReply> replyTo) {
-        streams.submit(command.scope(), command, replyTo);
+        if (command instanceof StreamCommand.TruncateStream truncate && supportsEventWalks.getAsBoolean()) {
+            new TruncationCutCheck(vertx, streams, segments, truncate, replyTo).start();
+        } else {
+            streams.submit(command.scope(), command, replyTo);
+        }
     }
 
     private void register(GrpcServer grpc) {

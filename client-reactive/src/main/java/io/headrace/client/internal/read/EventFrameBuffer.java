@@ -96,6 +96,12 @@ public final class EventFrameBuffer {
         return null;
     }
 
+    /** Adds the location and the remedy to a framing error. */
+    static ProtocolException errorAt(String segment, long offset, @Nullable String problem) {
+        return new ProtocolException("segment " + segment + ", offset " + offset + ": " + problem
+                + "; if an event should start there, run headrace verify, with --events for a stream of values");
+    }
+
     private @Nullable ByteBuf read(ByteBuf from) {
         try {
             return EventFrames.read(from, maxEventBytes);

@@ -151,7 +151,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
 
     /** Emits the next event, if available. Returns whether more events may be buffered. */
     boolean emitNext(Consumer<Event<T>> emitter) {
-        ByteBuf payload = isStopped ? null : frames.next();
+        ByteBuf payload = isStopped ? null : nextPayload();
         if (payload != null) {
             ByteBuffer bytes = payload.nioBuffer();
             if (format == null && RecordTrailer.hasMagic(bytes)) {
@@ -176,6 +176,14 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
             onEmpty();
         }
         return false;
+    }
+
+    private @Nullable ByteBuf nextPayload() {
+        try {
+            return frames.next();
+        } catch (ProtocolException e) {
+            throw EventFrameBuffer.errorAt(segment(), offset, e.getMessage());
+        }
     }
 
     private boolean mayRead() {
@@ -242,7 +250,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
         } else if (!fetcherEnded) {
             scheduler.requestRemainder(this, frames.partialEventSize());
         } else if (frames.bufferedBytes() > 0) {
-            scheduler.fail(new ProtocolException("segment " + segment() + " ends in the middle of an event"));
+            scheduler.fail(EventFrameBuffer.errorAt(segment(), offset, "the data ends in the middle of an event"));
         } else {
             finish();
         }

@@ -82,7 +82,7 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
                 }
             } catch (ProtocolException e) {
                 fetcher.close();
-                done.tryFail(e);
+                done.tryFail(EventFrameBuffer.errorAt(fetcher.segment(), offset, e.getMessage()));
                 return;
             }
             if (offset - from >= targetBytes) {
@@ -100,7 +100,8 @@ public record SegmentPage(List<StoredEvent> events, long nextOffset) {
         @Override
         public void onEnd() {
             if (frames.bufferedBytes() > 0) {
-                done.tryFail(new ProtocolException("segment " + fetcher.segment() + " ends in the middle of an event"));
+                done.tryFail(
+                        EventFrameBuffer.errorAt(fetcher.segment(), offset, "the data ends in the middle of an event"));
             } else {
                 finish();
             }

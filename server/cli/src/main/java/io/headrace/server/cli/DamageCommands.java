@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.client.StreamName;
 import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
@@ -81,6 +82,27 @@ final class DamageCommands {
         }
         connection.printer().list(rows(ranges), "no known damaged ranges; run headrace verify to check all data");
         failIfIncomplete(failures);
+    }
+
+    @Command(
+            name = "clear",
+            description =
+                    "Makes the ranges that headrace verify listed as invalid events readable again, as raw bytes.")
+    static void clear(
+            @Mixin ServerOptions connection,
+            @Parameters(paramLabel = "SCOPE/STREAM", description = "The stream.") StreamName stream)
+            throws InterruptedException {
+        List<String> failures = new ArrayList<>();
+        CliHttpClient http = connection.http();
+        for (String segment : fetchAllRanges(http, failures).stream()
+                .map(range -> range.getString("segment"))
+                .filter(name -> name.startsWith(stream + "/"))
+                .distinct()
+                .toList()) {
+            http.call(ROUTES + "/clear", JsonObject.of("segment", segment));
+        }
+        failIfIncomplete(failures);
+        list(connection);
     }
 
     /**

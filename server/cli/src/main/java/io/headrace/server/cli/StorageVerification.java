@@ -39,7 +39,14 @@ final class StorageVerification {
         this.progress = progress;
     }
 
+    /** Verifies only checksums. */
     static StorageVerification run(ServerOptions connection) throws InterruptedException {
+        return run(connection, null);
+    }
+
+    /** @param valueStreams the streams whose events are checked besides those of records, or null to check no events */
+    static StorageVerification run(ServerOptions connection, @Nullable List<String> valueStreams)
+            throws InterruptedException {
         OutputPrinter printer = connection.printer();
         boolean showProgress = printer.output() == OutputFormat.TABLE
                 && connection.console().environment().containsKey(EnvVariables.PROGRESS);
@@ -47,6 +54,13 @@ final class StorageVerification {
                 new StorageVerification(connection.http(), new ProgressBar(connection.console(), 0, showProgress));
         JsonObject partitions = verification.http.call(DamageCommands.ROUTES, null);
         verification.forEach(partitions.getJsonArray("segments"), verification::measure);
+        if (valueStreams != null && partitions.getBoolean("verifiesEvents", false)) {
+            verification.forEach(
+                    partitions.getJsonArray("segments"),
+                    partition -> verification.verifyEvents(partition, valueStreams));
+        } else if (valueStreams != null && !valueStreams.isEmpty()) {
+            throw CommandException.failed("--events requires version 0.5 on all nodes; complete the upgrade");
+        }
         verification.forEach(partitions.getJsonArray("segments"), verification::verifyChunks);
         verification.forEach(partitions.getJsonArray("segments"), verification::verifyCheckpoints);
         verification.forEach(partitions.getJsonArray("streams"), verification::verifyCheckpoints);
@@ -78,6 +92,13 @@ final class StorageVerification {
 
     private void measure(String partition) throws InterruptedException {
         totalBytes += call(partition, "damage", null).getLong("chunkBytes");
+    }
+
+    private void verifyEvents(String partition, List<String> valueStreams) throws InterruptedException {
+        JsonObject position = JsonObject.of("segmentId", 0, "offset", 0);
+        do {
+            position = call(partition, "events", position.put("streams", new JsonArray(valueStreams)));
+        } while (position.getLong("segmentId") != 0);
     }
 
     private void verifyChunks(String partition) throws InterruptedException {

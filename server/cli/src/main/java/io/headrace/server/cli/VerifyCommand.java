@@ -1,17 +1,21 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.client.StreamName;
 import io.headrace.server.cli.session.ServerOptions;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code headrace verify}. */
 @Command(
         name = "verify",
         description = {
-            "Verifies the checksums of all chunks and checkpoints, on all nodes.",
+            "Verifies the checksums of all chunks and checkpoints, and the events in streams of records, on all nodes.",
             "Exits with 1 if a damaged range is neither repaired nor skipped, or if a partition"
                     + " could not be checked."
         })
@@ -19,9 +23,16 @@ final class VerifyCommand implements Callable<Integer> {
     @Mixin
     private final ServerOptions connection = new ServerOptions();
 
+    @Option(
+            names = "--events",
+            paramLabel = "SCOPE/STREAM",
+            description = "Also checks the events of this stream of values, which must not be a byte stream.")
+    private List<StreamName> valueStreams = new ArrayList<>();
+
     @Override
     public Integer call() throws InterruptedException {
-        StorageVerification verification = StorageVerification.run(connection);
+        StorageVerification verification = StorageVerification.run(
+                connection, valueStreams.stream().map(StreamName::toString).toList());
         verification.print(connection.printer());
         verification.requireIntact();
         return ExitCode.OK;

@@ -1,0 +1,121 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.server.integrity;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.segments.EventCursor;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.segments.SegmentReply;
+import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamName;
+import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.formats.ProblemException;
+import io.headrace.verticles.host.PartitionRouter;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Finds invalid events in the segments of a partition, and records them as damage. A stream of values is checked only on
+ * request, because it may be a byte stream. Thread-safe.
+ */
+public final class EventVerifier {
+    /**
+     * The position of a verification.
+     *
+     * @param segmentId 0 at the start and at the end of the partition
+     * @param segment the name of a segment that is being walked, or empty if it must be looked up
+     */
+    record Position(long segmentId, EventCursor cursor, String segment, long nextId) {
+        static Position of(long segmentId, long offset) {
+            return new Position(segmentId, EventCursor.at(offset), "", 0);
+        }
+    }
+
+    private final ChunkVerificationClient segments;
+    private final PartitionRouter<StreamCommand, StreamReply> streams;
+    private final BooleanSupplier isSupported;
+
+    /** @param isSupported whether all nodes understand the commands */
+    public EventVerifier(
+            ChunkVerificationClient segments,
+            PartitionRouter<StreamCommand, StreamReply> streams,
+            BooleanSupplier isSupported) {
+        this.segments = segments;
+        this.streams = streams;
+        this.isSupported = isSupported;
+    }
+
+    boolean isSupported() {
+        return isSupported.getAsBoolean();
+    }
+
+    /** @param valueStreams the streams of values to check, as {@code scope/stream} */
+    Future<Position> step(String partition, Position from, Set<String> valueStreams) {
+        if (from.segmentId == 0) {
+            return segments.verify(partition, 0, 0).map(first -> Position.of(first.segmentId(), 0));
+        }
+        if (!from.segment.isEmpty()) {
+            return walk(from);
+        }
+        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), valueStreams)
+                .compose(isChecked -> isChecked
+                        ? walk(new Position(from.segmentId, from.cursor, listed.name(), listed.nextId()))
+                        : Future.succeededFuture(Position.of(listed.nextId(), 0))));
+    }
+
+    private Future<Position> walk(Position from) {
+        Future<Position> nextSegment = Future.succeededFuture(Position.of(from.nextId, 0));
+        return segments.submit(
+                        new SegmentCommand.WalkEvents(from.segment, from.cursor, Long.MAX_VALUE),
+                        SegmentReply.EventsWalked.class)
+                .compose(step -> {
+                    Position next = new Position(from.segmentId, step.cursor(), from.segment, from.nextId);
+                    return switch (step.outcome()) {
+                        case MORE -> Future.succeededFuture(next);
+                        case INVALID_EVENT ->
+                            segments.submit(
+                                            new SegmentCommand.MarkInvalidEvent(
+                                                    from.segment, step.cursor().offset()),
+                                            SegmentReply.Ok.class)
+                                    .map(next);
+                        case FINISHED, INSIDE_EVENT -> nextSegment;
+                    };
+                })
+                .recover(cause -> cause instanceof ProblemException problem && problem.status() == 404
+                        ? nextSegment
+                        : Future.failedFuture(cause));
+    }
+
+    private Future<Boolean> holdsEvents(String segment, Set<String> valueStreams) {
+        SegmentName name = SegmentName.parse(segment).orElse(null);
+        if (name == null || SegmentName.parent(segment).isPresent()) {
+            return Future.succeededFuture(false);
+        }
+        if (valueStreams.contains(name.scopedStream())) {
+            return Future.succeededFuture(true);
+        }
+        Promise<Boolean> result = Promise.promise();
+        streams.submit(
+                name.scope(),
+                new StreamCommand.GetStreamConfiguration(new StreamName(name.scope(), name.stream())),
+                new ReplyTo<StreamReply>() {
+                    @Override
+                    public void reply(StreamReply reply) {
+                        if (reply instanceof StreamReply.Failed failed && failed.code() != StreamReply.Code.NOT_FOUND) {
+                            lost(failed.message());
+                        } else {
+                            result.complete(reply instanceof StreamReply.Configuration found
+                                    && found.configuration().storesRecords());
+                        }
+                    }
+
+                    @Override
+                    public void lost(String reason) {
+                        result.fail(new ProblemException(503, reason));
+                    }
+                });
+        return result.future();
+    }
+}
