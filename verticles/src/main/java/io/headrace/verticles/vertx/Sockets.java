@@ -44,6 +44,11 @@ public final class Sockets {
         return writes == null ? 0 : writes.currentProgress();
     }
 
+    /** Starts or stops reading at once. After {@link NetSocket#pause}, Vert.x would queue another MiB outside any budget. */
+    public static void setReading(NetSocket socket, boolean isReading) {
+        ((NetSocketInternal) socket).channelHandlerContext().channel().config().setAutoRead(isReading);
+    }
+
     /** Applies {@link TcpKeepAlive#OPTIONS}. */
     public static void shortenKeepAlive(NetSocket socket) {
         ChannelConfig config =

@@ -4,7 +4,6 @@ package io.headrace.verticles.wire;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * Holds one connection's requests for partitions that are in transit ({@link TransitPolicy}). The requests count as in
@@ -49,9 +48,7 @@ final class DeferredRequestQueue {
 
     /** A table read reserves space for its largest possible reply. Holding many would pause traffic to other partitions. */
     private boolean canHold(int bytes) {
-        return bytes <= SMALL_REQUEST_BYTES
-                || Stream.of(flow.requestBytes(), node.requestBytes())
-                        .allMatch(budget -> budget.inFlight() + bytes < budget.limit() / 2);
+        return bytes <= SMALL_REQUEST_BYTES || flow.hasAmpleCapacity(bytes);
     }
 
     boolean contains(Object key) {

@@ -1,34 +1,60 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.wire.FrameHeader;
 import io.headrace.verticles.quota.OwnerUsage;
 import io.headrace.verticles.quota.Permit;
+import io.headrace.verticles.vertx.Sockets;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies back-pressure to one connection by pausing its socket while the connection or the node has too much data in
+ * Applies back-pressure to one connection by pausing its socket while the connection or its owner has too much data in
  * flight. Confined to the socket's event loop, except for the thread-safe {@link #unsent} budget.
  */
 final class FlowControl {
     /** Keep-alive interval for paused connections. Clients disconnect from a server that sends nothing. */
     static final long KEEP_ALIVE_MILLIS = 3_000;
 
+    /** Charged for each request. It exceeds the memory used, to limit the work that one owner can queue in partitions. */
+    static final int REQUEST_OVERHEAD = 4 << 10;
+
+    /** Appends are reported to the owner's share in steps of this size, because all event loops contend for it. */
+    private static final int SETTLE_BYTES = 64 << 10;
+
+    /** Leaves room for an append that consists of two frames of the maximum size. */
+    private static final long MAX_OVERDRAFT_BYTES = 2L * FrameHeader.MAX_FRAME;
+
+    private static final int OVERDRAFT_TIMEOUT_DIVISOR = 10;
+
     private final WireNode node;
     private final WireOptions options;
     private final Context context;
     private final NetSocket socket;
     private final Runnable parse;
+    private final IntSupplier backlog;
 
-    private final ByteBudget requestBytes;
-    private final ByteBudget unsent;
     private final PartialFrameTracker partialFrame;
     private final AppendRateLimiter.Share appendRate;
-    private int requests;
-    private int reads;
+
+    // These change once, before the first read is submitted, and so before any other thread uses them.
+    private BudgetOwner owner;
+    private ByteBudget requestShare;
+    private ByteBudget unsentShare;
+    private ByteBudget unsent;
+    private BindingTracker bindings;
+    private boolean isIdentified;
+
+    /** Appends and requests count from submission until their reply is encoded. */
+    private long requestBytes;
+
+    /** The value of {@link #requestBytes} that {@link #requestShare} reflects. */
+    private long settledBytes;
 
     /** Whether the next command is a write that must wait while the node has paused writes. */
     private boolean isWriteNext;
@@ -44,28 +70,77 @@ final class FlowControl {
 
     private boolean isAwaitingFormat;
     private boolean isPaused;
-    private boolean isWaitingForNode;
+    private boolean isWaitingForShare;
     private boolean isClosed;
 
     /** The {@link System#nanoTime} at which the socket was paused or the last keep-alive was due. */
     private long idleSinceNanos;
 
-    /** @param parse executes the received commands and then calls {@link #onParsed} */
-    FlowControl(WireNode node, Context context, NetSocket socket, Runnable parse) {
+    /**
+     * @param parse executes the received commands and then calls {@link #onParsed}
+     * @param backlog returns the bytes that are encoded but not yet written
+     */
+    FlowControl(WireNode node, Context context, NetSocket socket, Runnable parse, IntSupplier backlog) {
         this.node = node;
         this.options = node.options();
         this.context = context;
         this.socket = socket;
         this.parse = parse;
+        this.backlog = backlog;
         this.appendRate = node.appendRate().newShare();
-        this.requestBytes = node.requestBytes().confinedChild(options.requestBytes());
-        this.unsent = node.unsent().child(options.unsentBytes());
-        this.partialFrame = new PartialFrameTracker(node, System.nanoTime());
+        this.owner = BudgetOwner.ofAddress(String.valueOf(socket.remoteAddress().hostAddress()));
+        this.partialFrame = new PartialFrameTracker(node, owner, System.nanoTime());
+        selectShares();
     }
 
-    /** Returns the budget for appends and requests, which count from submission until the partition replies. */
-    ByteBudget requestBytes() {
-        return requestBytes;
+    private void selectShares() {
+        requestShare = node.requestBytes().shareOf(owner);
+        unsentShare = node.unsent().shareOf(owner);
+        unsent = unsentShare.child(options.unsentBytes());
+        bindings = new BindingTracker(node.bindings(), owner);
+    }
+
+    /** Moves the connection's reservations from its address to its final owner. Must be called at most once. */
+    void identify(BudgetOwner newOwner) {
+        long unsentBytes = unsent.inFlight();
+        unsent.release(unsentBytes);
+        requestShare.release(settledBytes);
+        isIdentified = true;
+        owner = newOwner;
+        selectShares();
+        unsent.reserve(unsentBytes);
+        requestShare.reserve(settledBytes);
+        partialFrame.setOwner(owner);
+    }
+
+    boolean isIdentified() {
+        return isIdentified;
+    }
+
+    BudgetOwner owner() {
+        return owner;
+    }
+
+    BindingTracker bindings() {
+        return bindings;
+    }
+
+    /**
+     * Returns whether pausing has failed to contain an owner. Each connection can exceed a share by one socket read or one
+     * reply, which adds up over thousands of them.
+     */
+    static boolean isOverdrawn(ByteBudget share) {
+        return share.isFull() && share.available() < -MAX_OVERDRAFT_BYTES;
+    }
+
+    boolean areRequestsOverdrawn() {
+        return isOverdrawn(requestShare);
+    }
+
+    /** Returns whether a request would leave half of the capacity of the connection and of its owner free. */
+    boolean hasAmpleCapacity(int bytes) {
+        return requestBytes + bytes < options.requestBytes() / 2
+                && requestShare.inFlight() + bytes < requestShare.available() - bytes;
     }
 
     /** Returns the budget for replies, which count from creation until their socket write completes. Thread-safe. */
@@ -73,28 +148,22 @@ final class FlowControl {
         return unsent;
     }
 
-    /** Counts a request other than an append. Reads count only while they are deferred. */
+    /** Counts an append or a request. Reads count only while they are deferred. */
     void onRequestSubmitted(int bytes) {
-        requests++;
-        requestBytes.reserve(bytes);
+        requestBytes += bytes;
+        if (isClosed || requestBytes - settledBytes >= SETTLE_BYTES) {
+            settle();
+        }
     }
 
     void onRequestCompleted(int bytes) {
-        requests--;
-        requestBytes.release(bytes);
+        requestBytes -= bytes;
     }
 
-    /** Counts a read, which may wait for data. Returns false if too many reads are pending. */
-    boolean tryStartRead() {
-        if (reads >= options.waitingReads()) {
-            return false;
-        }
-        reads++;
-        return true;
-    }
-
-    void onReadCompleted() {
-        reads--;
+    /** Updates the owner's share. Must be called after each batch of commands or replies. */
+    void settle() {
+        requestShare.resize(settledBytes, requestBytes);
+        settledBytes = requestBytes;
     }
 
     PartialFrameTracker partialFrame() {
@@ -189,10 +258,15 @@ final class FlowControl {
         return isWriteBlocked()
                 || isAwaitingFormat
                 || isAwaitingPermit()
-                || requestBytes.isFull()
-                || requests >= options.requests()
+                || requestBytes >= options.requestBytes()
                 || unsent.isFull()
-                || node.requestBytes().isFull();
+                || isOwnerFull();
+    }
+
+    /** A new connection is heard even if others from its address have filled their share, so that it can log in. */
+    private boolean isOwnerFull() {
+        return ((isIdentified || requestBytes > 0) && requestShare.isFull())
+                || (unsentShare.isFull() && backlog.getAsInt() > 0);
     }
 
     /** Returns whether usage is well below the limits. This hysteresis avoids pausing and resuming on every reply. */
@@ -200,21 +274,19 @@ final class FlowControl {
         return !isWriteBlocked()
                 && !isAwaitingFormat
                 && !isAwaitingPermit()
-                && requestBytes.isBelowLowWaterMark()
-                && requests <= options.requests() / 2
+                && requestBytes <= options.requestBytes() / 2
                 && unsent.isBelowLowWaterMark()
-                && !node.requestBytes().isFull();
+                && !isOwnerFull();
     }
 
     /**
-     * Returns whether another reply may be encoded. A peer with no backlog is always allowed one, even if the node's
-     * budget is full.
-     *
-     * @param pending the number of unsent bytes for this peer
+     * Returns whether another reply may be encoded. A peer with no backlog is always allowed a small one, even if its
+     * owner's share is full.
      */
-    boolean canReply(int pending) {
-        return pending == 0
-                || (pending < options.unsentBytes() && !node.unsent().isFull());
+    boolean canReply(int replyBytes) {
+        int pending = backlog.getAsInt();
+        return (pending == 0 && replyBytes <= REQUEST_OVERHEAD)
+                || (pending < options.unsentBytes() && !unsentShare.isFull());
     }
 
     /**
@@ -225,24 +297,25 @@ final class FlowControl {
      *     available again
      */
     void onParsed(int partialBytes, boolean isStopped) {
+        settle();
         boolean isFull = isStopped || isFull();
         long now = System.nanoTime();
         partialFrame.update(partialBytes, isFull, now);
         boolean shouldPause = isFull || !partialFrame.canGrow();
         if (shouldPause && !isPaused) {
-            isPaused = true;
+
             node.counters().pauses.increment();
             idleSinceNanos = now;
-            socket.pause();
-        } else if (!shouldPause && isPaused) {
-            isPaused = false;
-            socket.resume();
         }
-        waitForNode();
+        // Reading a little more detects a disconnect at once.
+        Sockets.setReading(socket, !shouldPause || partialBytes < PartialFrameTracker.SMALL_BYTES);
+        isPaused = shouldPause;
+        waitForShare();
     }
 
     /** Must be called after replies have been delivered. */
     void onRepliesDelivered() {
+        settle();
         if (isPaused) {
             resumeIfPossible();
         } else if (!isClosed && isFull()) {
@@ -253,36 +326,39 @@ final class FlowControl {
 
     /** Must be called whenever capacity is released. */
     void resumeIfPossible() {
+        settle();
         if (isPaused && !isClosed) {
             if (hasCapacity()) {
                 parse.run();
             }
-            waitForNode();
+            waitForShare();
         }
     }
 
-    private void waitForNode() {
-        if (isPaused && !isClosed && !isWaitingForNode && node.requestBytes().isFull()) {
-            isWaitingForNode = true;
-            node.requestBytes()
-                    .reserve(
-                            0,
-                            () -> context.runOnContext(v -> {
-                                isWaitingForNode = false;
-                                resumeIfPossible();
-                            }));
+    private void waitForShare() {
+        if (isPaused && !isClosed && !isWaitingForShare && requestShare.isFull()) {
+            isWaitingForShare = true;
+            requestShare.reserve(
+                    0,
+                    () -> context.runOnContext(v -> {
+                        isWaitingForShare = false;
+                        resumeIfPossible();
+                    }));
         }
     }
 
     /**
-     * Returns whether the connection must be closed because the peer is stalled while the node is under memory
+     * Returns whether the connection must be closed because the peer is stalled while its owner is under memory
      * pressure.
      *
      * @param idleNanos the time since the peer last read any data
      */
     boolean shouldEvict(long idleNanos) {
-        return TimeUnit.NANOSECONDS.toMillis(idleNanos) > options.limits().stalledMillis()
-                && (!node.unsent().isBelowLowWaterMark() || node.requestBytes().isFull());
+        long idleMillis = TimeUnit.NANOSECONDS.toMillis(idleNanos);
+        long timeoutMillis = options.limits().stalledMillis();
+        return idleMillis > timeoutMillis
+                ? !unsentShare.isBelowLowWaterMark() || requestShare.isFull()
+                : idleMillis > timeoutMillis / OVERDRAFT_TIMEOUT_DIVISOR && isOverdrawn(unsentShare);
     }
 
     /**
@@ -302,7 +378,7 @@ final class FlowControl {
      * Thread-safe.
      */
     void onRequestDiscarded(int bytes) {
-        node.requestBytes().release(bytes);
+        requestShare.release(bytes);
     }
 
     /**
@@ -318,5 +394,6 @@ final class FlowControl {
             usage.removeConnection();
         }
         partialFrame.close();
+        bindings.close();
     }
 }

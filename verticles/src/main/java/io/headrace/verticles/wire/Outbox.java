@@ -8,6 +8,7 @@ import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.net.NetSocket;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,7 @@ final class Outbox {
 
     private final NetSocket socket;
     private final WireCounters counters;
-    private final ByteBudget unsent;
+    private final Supplier<ByteBudget> unsent;
     private final Runnable onWritten;
 
     /** Small replies are appended to this buffer. */
@@ -43,10 +44,10 @@ final class Outbox {
     private long lastProgressNanos;
 
     /**
-     * @param unsent the budget charged for buffered bytes
+     * @param unsent returns the budget charged for buffered bytes
      * @param onWritten called after each write, whether or not it succeeded
      */
-    Outbox(NetSocket socket, WireCounters counters, ByteBudget unsent, Runnable onWritten) {
+    Outbox(NetSocket socket, WireCounters counters, Supplier<ByteBudget> unsent, Runnable onWritten) {
         this.socket = socket;
         this.counters = counters;
         this.unsent = unsent;
@@ -127,7 +128,7 @@ final class Outbox {
 
     private void updateReservation() {
         int bytes = closed ? 0 : pendingBytes();
-        unsent.resize(reserved, bytes);
+        unsent.get().resize(reserved, bytes);
         reserved = bytes;
     }
 

@@ -1,24 +1,29 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the partially received frame or append of one connection against a node-wide budget. While the budget is full,
- * only one connection with a partial frame is read at a time, so that completing its frame frees capacity. A peer that
+ * Tracks the partially received frame or append of one connection against its owner's share. While that is full,
+ * only one of the owner's connections with a partial frame is read at a time, so that completing its frame frees capacity. A peer that
  * does not complete a frame in time is disconnected; time during which the server has paused the socket is excluded.
  * Confined to the connection's event loop.
  */
 final class PartialFrameTracker {
-    private final ByteBudget node;
-    private final ByteBudget exemption;
+    /** A connection may always buffer this much, so that it can log in beside others from its address. */
+    static final int SMALL_BYTES = 2048;
+
+    private final WireNode node;
     private final WireLimits limits;
+    private ByteBudget share;
+    private ByteBudget exemption;
 
     private int bytes;
 
-    /** Whether this is the one connection that is read while the node's budget is full. */
+    /** Whether this is the one connection that is read while the share is full. */
     private boolean isExempt;
 
     private boolean firstFrameReceived;
@@ -27,11 +32,19 @@ final class PartialFrameTracker {
     /** The {@link System#nanoTime} at which the timeout for the current frame started. */
     private long startNanos;
 
-    PartialFrameTracker(WireNode node, long now) {
-        this.node = node.partialFrames();
-        this.exemption = node.exemption();
+    PartialFrameTracker(WireNode node, BudgetOwner owner, long now) {
+        this.node = node;
+        this.share = node.partialFrames().shareOf(owner);
+        this.exemption = node.exemptions().shareOf(owner);
         this.limits = node.options().limits();
         this.startNanos = now;
+    }
+
+    /** Charges another owner from the next {@link #update} on. */
+    void setOwner(BudgetOwner owner) {
+        close();
+        share = node.partialFrames().shareOf(owner);
+        exemption = node.exemptions().shareOf(owner);
     }
 
     /** Records the completion of a frame. */
@@ -48,9 +61,10 @@ final class PartialFrameTracker {
      * @param isPaused whether the socket is paused because of another limit
      */
     void update(int size, boolean isPaused, long now) {
-        node.resize(bytes, size);
+        boolean isNewFrame = bytes == 0 && firstFrameReceived;
+        share.resize(bytes, size);
         bytes = size;
-        if (isTimerSuspended || isPaused) {
+        if (isTimerSuspended || isPaused || isNewFrame) {
             startNanos = now;
         }
         if (isPaused) {
@@ -63,12 +77,14 @@ final class PartialFrameTracker {
         return bytes;
     }
 
-    /**
-     * Returns whether the node has capacity for more of this frame. A new frame may start while usage is below twice
-     * the limit.
-     */
+    /** Returns whether the connection must be closed instead of buffering {@code size} bytes. */
+    boolean isOverdrawn(int size) {
+        return size > Math.max(bytes, SMALL_BYTES) && FlowControl.isOverdrawn(share);
+    }
+
+    /** Returns whether the owner has capacity for more of this frame. */
     boolean canGrow() {
-        if (!node.isFull() || (bytes == 0 && node.inFlight() < 2 * node.limit())) {
+        if (bytes < SMALL_BYTES || !share.isFull()) {
             return true;
         }
         isExempt = isExempt || exemption.tryReserve(1);
@@ -88,15 +104,15 @@ final class PartialFrameTracker {
         if (bytes > 0 && millis > limits.frameMillis()) {
             return "incomplete command timed out after " + limits.frameMillis() + " ms";
         }
-        if (bytes > 0 && node.isFull() && millis > limits.stalledMillis()) {
+        if (bytes > 0 && share.isFull() && millis > limits.stalledMillis()) {
             return "incomplete command timed out after " + limits.stalledMillis()
-                    + " ms because the node has too many incomplete commands";
+                    + " ms because its owner has too many incomplete commands";
         }
         return null;
     }
 
     void close() {
-        node.release(bytes);
+        share.release(bytes);
         bytes = 0;
         releaseExemption();
     }

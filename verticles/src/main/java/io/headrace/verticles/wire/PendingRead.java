@@ -28,6 +28,9 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
     final String segment;
     final long offset;
     final long requestId;
+
+    /** The bytes charged to the owner while the read is pending. */
+    final int cost;
     /** Checked again on delivery, because the permission may be revoked while the read waits. */
     private final StoreToken token;
 
@@ -36,7 +39,8 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
     private int reserved;
 
     /** @param offset the offset for error replies; -1 if the request has none */
-    PendingRead(WireConnection connection, Request read, long offset) {
+    PendingRead(WireConnection connection, Request read, long offset, int cost) {
+        this.cost = cost;
         this.token = connection.accessFilter().token(read);
         this.connection = connection;
         this.segment = read.segment();
@@ -79,7 +83,7 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
 
     @Override
     void deliver() {
-        connection.flow().onReadCompleted();
+        connection.flow().bindings().removeRead(segment, cost);
         connection.flow().unsent().release(reserved); // the outbox reserves these bytes again
         SegmentReply result = reply;
         if (result instanceof SegmentReply.Rejection rejection) {
@@ -97,6 +101,7 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
 
     @Override
     void discard() {
+        connection.flow().bindings().discardRead(cost);
         connection.flow().unsent().release(reserved);
         releaseData();
     }
@@ -115,7 +120,7 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
     /** A read of segment data. The reply echoes the segment and offset, which readers use to match it to the request. */
     static final class OfSegment extends PendingRead {
         OfSegment(WireConnection connection, ReadSegment read) {
-            super(connection, read, read.offset());
+            super(connection, read, read.offset(), BindingTracker.bytesOf(read.segment()));
         }
 
         @Override
@@ -134,7 +139,13 @@ abstract class PendingRead extends QueuedReply implements ReplyTo<SegmentReply>,
     /** A table watch that waits for a change. */
     static final class OfTable extends PendingRead {
         OfTable(WireConnection connection, ReadTableEntries read) {
-            super(connection, read, -1);
+            super(
+                    connection,
+                    read,
+                    -1,
+                    BindingTracker.bytesOf(read.segment())
+                            + read.args().fromKey().readableBytes()
+                            + read.args().toKey().readableBytes());
         }
 
         @Override

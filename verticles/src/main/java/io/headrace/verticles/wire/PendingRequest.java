@@ -23,9 +23,10 @@ class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
     private final long requestId;
     private final String segment;
     private final long offset;
-    private final int cost;
+
     private final Function<SegmentReply, ? extends Reply> success;
 
+    private int cost;
     private @Nullable SegmentReply reply;
     private String lostReason = "";
     private boolean notExecuted;
@@ -47,7 +48,7 @@ class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
         this.requestId = requestId;
         this.segment = segment;
         this.offset = offset;
-        this.cost = Math.max(cost, connection.frameBytes());
+        this.cost = Math.max(cost, connection.frameBytes()) + FlowControl.REQUEST_OVERHEAD;
         this.success = success;
     }
 
@@ -85,9 +86,38 @@ class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
 
     @Override
     void deliver() {
-        if (connection.deferIfBacklogged(this)) {
+        int replyBytes = replyBytes();
+        if (connection.flow().canReply(replyBytes)) {
+            send();
             return;
         }
+        FlowControl flow = connection.flow();
+        if (replyBytes > cost) {
+            if (flow.areRequestsOverdrawn()) {
+                // The client can safely repeat a read.
+                flow.onRequestCompleted(cost);
+                connection.send(new WrongHost(
+                        requestId,
+                        segment,
+                        "",
+                        "the unread replies of " + flow.owner()
+                                + " exceed their share of memory; retry after reading them"));
+                return;
+            }
+            flow.onRequestSubmitted(replyBytes - cost);
+            cost = replyBytes;
+        }
+        connection.defer(this);
+    }
+
+    /** Estimates the encoded size of the reply. One without table entries is about as large as its request at most. */
+    int replyBytes() {
+        int entryBytes = TableRequestHandlers.entryBytes(reply);
+        return entryBytes > 0 ? entryBytes : cost - FlowControl.REQUEST_OVERHEAD;
+    }
+
+    /** Encodes the reply and releases the request's bytes. */
+    void send() {
         connection.flow().onRequestCompleted(cost);
         SegmentReply result = reply;
         if (notExecuted) {

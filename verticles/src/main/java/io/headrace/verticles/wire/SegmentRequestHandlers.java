@@ -63,6 +63,7 @@ final class SegmentRequestHandlers {
         });
         dispatcher.registerRequest(CreateTransientSegment.class, (connection, create) -> {
             String name = SegmentName.transientSegment(create.segment(), create.writerId(), randomId());
+            connection.flow().bindings().addTransient(name);
             SegmentCommand command = new SegmentCommand.CreateTransient(name, connection.id());
             submit(connection, create, command, reply -> new SegmentCreated(create.requestId(), name));
         });
@@ -72,7 +73,10 @@ final class SegmentRequestHandlers {
         });
         dispatcher.registerRequest(DeleteSegment.class, (connection, delete) -> {
             SegmentCommand command = new SegmentCommand.Delete(delete.segment());
-            submit(connection, delete, command, reply -> new SegmentDeleted(delete.requestId(), delete.segment()));
+            submit(connection, delete, command, reply -> {
+                connection.flow().bindings().removeTransient(delete.segment());
+                return new SegmentDeleted(delete.requestId(), delete.segment());
+            });
         });
         dispatcher.registerRequest(
                 TruncateSegment.class, unlessRecords(SegmentRequestHandlers::truncate, "truncate the stream"));
@@ -175,16 +179,14 @@ final class SegmentRequestHandlers {
         boolean checksEvents = storesRecords || !mayUpdate;
         connection.submit(
                 checksEvents ? new InternalSegmentCommand.MergeEvents(command, mayUpdate || !storesRecords) : command,
-                new PendingRequest(
-                        connection,
-                        id,
-                        source,
-                        -1,
-                        0,
-                        reply -> reply instanceof SegmentReply.AttributeUpdated
-                                ? attributeUpdated(id, reply)
-                                : new SegmentsMerged(
-                                        id, target, source, lengths(reply, 1).get(0))) {
+                new PendingRequest(connection, id, source, -1, connection.decodedBytes(conditions.size()), reply -> {
+                    if (reply instanceof SegmentReply.AttributeUpdated) {
+                        return attributeUpdated(id, reply);
+                    }
+                    connection.flow().bindings().removeTransient(source);
+                    return new SegmentsMerged(
+                            id, target, source, lengths(reply, 1).get(0));
+                }) {
                     @Override
                     void sendRejection(SegmentReply.Rejection rejection) {
                         if (checksEvents && rejection instanceof SegmentReply.BadArgument bad) {
@@ -204,14 +206,17 @@ final class SegmentRequestHandlers {
             connection.send(invalidMergeError(id, target));
             return;
         }
-        submit(connection, merge, new SegmentCommand.MergeBatch(target, sources), reply -> {
+        Function<SegmentReply, Reply> success = reply -> {
             List<Long> lengths = lengths(reply, sources.size());
             List<MergedSource> merged = new ArrayList<>(sources.size());
             for (int i = 0; i < sources.size(); i++) {
                 merged.add(new MergedSource(sources.get(i), lengths.get(i)));
             }
             return new SegmentsBatchMerged(id, target, merged);
-        });
+        };
+        connection.submit(
+                new SegmentCommand.MergeBatch(target, sources),
+                new PendingRequest(connection, id, target, -1, connection.decodedBytes(sources.size()), success));
     }
 
     private static void submit(

@@ -42,14 +42,13 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates table requests into partition commands. Keys and values count against the connection's budget like append
  * data. Read requests are charged a fixed number of bytes for each value that they may return.
  */
 final class TableRequestHandlers {
-    /** Memory overhead per key or entry, in bytes. */
-    private static final int ELEMENT_OVERHEAD = 128;
 
     /**
      * Bytes charged for each value that a read may return, which bounds the number of in-flight reads. A value can be
@@ -87,17 +86,19 @@ final class TableRequestHandlers {
     private static void get(WireConnection connection, ReadTable read) {
         List<ByteBuf> keys =
                 read.keys().stream().map(TableRequest.TableKey::data).toList();
-        read(
+        int replyBytes = Math.max(1, Math.min(keys.size(), MAX_VALUES)) * VALUE_COST;
+        submit(
                 connection,
                 read,
                 new TableCommand.Get(keys),
-                Math.max(1, Math.min(keys.size(), MAX_VALUES)),
+                -1,
+                replyBytes + connection.decodedBytes(keys.size()),
                 reply -> new TableRead(
                         read.requestId(), read.segment(), entries(((TableReply.Entries) reply).entries())));
     }
 
     private static void readKeys(WireConnection connection, ReadTableKeys read) {
-        read(connection, read, page(false, read.args(), read.suggestedKeyCount()), MAX_PAGE_VALUES, reply -> {
+        readPage(connection, read, page(false, read.args(), read.suggestedKeyCount()), reply -> {
             TableReply.Page page = (TableReply.Page) reply;
             return new TableKeysRead(
                     read.requestId(),
@@ -113,7 +114,7 @@ final class TableRequestHandlers {
             watch(connection, read, cursor);
             return;
         }
-        read(connection, read, page(true, read.args(), read.suggestedEntryCount()), MAX_PAGE_VALUES, reply -> {
+        readPage(connection, read, page(true, read.args(), read.suggestedEntryCount()), reply -> {
             TableReply.Page page = (TableReply.Page) reply;
             return new TableEntriesRead(read.requestId(), read.segment(), entries(page.entries()), page.token());
         });
@@ -157,7 +158,7 @@ final class TableRequestHandlers {
 
     private static void readChanges(WireConnection connection, ReadTableEntriesDelta read) {
         TableCommand command = new TableCommand.ReadChanges(read.fromPosition(), read.suggestedEntryCount());
-        read(connection, read, command, MAX_PAGE_VALUES, reply -> {
+        readPage(connection, read, command, reply -> {
             TableReply.Changes changes = (TableReply.Changes) reply;
             return new TableEntriesDeltaRead(
                     read.requestId(),
@@ -181,12 +182,7 @@ final class TableRequestHandlers {
         List<TableEntry> entries = update.entries().stream()
                 .map(entry -> new TableEntry(entry.key().data(), entry.key().version(), entry.value()))
                 .toList();
-        int cost = 0;
-        for (TableEntry entry : entries) {
-            cost += ELEMENT_OVERHEAD
-                    + entry.key().readableBytes()
-                    + entry.value().readableBytes();
-        }
+        int cost = connection.decodedBytes(2 * entries.size());
         long expected = update.tableSegmentOffset();
         submit(
                 connection,
@@ -201,10 +197,7 @@ final class TableRequestHandlers {
         List<TableKey> keys = remove.keys().stream()
                 .map(key -> new TableKey(key.data(), key.version()))
                 .toList();
-        int cost = 0;
-        for (TableKey key : keys) {
-            cost += ELEMENT_OVERHEAD + key.key().readableBytes();
-        }
+        int cost = connection.decodedBytes(keys.size());
         long expected = remove.tableSegmentOffset();
         submit(
                 connection,
@@ -219,14 +212,12 @@ final class TableRequestHandlers {
         return new TableCommand.ReadPage(withValues, args.continuationToken(), args.fromKey(), args.toKey(), limit);
     }
 
-    /** @param values the number of maximum-size values that the reply can contain */
-    private static void read(
+    private static void readPage(
             WireConnection connection,
             TableRequest request,
             TableCommand command,
-            int values,
             Function<TableReply, Reply> success) {
-        submit(connection, request, command, -1, values * VALUE_COST, success);
+        submit(connection, request, command, -1, MAX_PAGE_VALUES * VALUE_COST, success);
     }
 
     /** @param offset the offset for error replies; -1 if the request has none */
@@ -284,6 +275,28 @@ final class TableRequestHandlers {
             return new ErrorMessage(id, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
         }
         throw new IllegalStateException("unexpected table rejection: " + rejection);
+    }
+
+    /** Returns the heap size of the table entries in a reply, or 0 if it has none. */
+    static int entryBytes(@Nullable SegmentReply reply) {
+        TableReply result = reply instanceof SegmentReply.TableResult table ? table.reply() : null;
+        List<TableEntry> entries = List.of();
+        if (result instanceof TableReply.Entries found) {
+            entries = found.entries();
+        } else if (result instanceof TableReply.Page page) {
+            entries = page.entries();
+        } else if (result instanceof TableReply.Changes changes) {
+            entries = changes.entries();
+        } else if (result instanceof TableReply.WatchPage page) {
+            entries = page.entries();
+        }
+        int bytes = 0;
+        for (TableEntry entry : entries) {
+            bytes += WireConnection.ELEMENT_OVERHEAD
+                    + entry.key().readableBytes()
+                    + entry.value().readableBytes();
+        }
+        return bytes;
     }
 
     private static TableRequest.TableKey key(TableEntry entry) {

@@ -63,14 +63,17 @@ final class WireAccessFilter {
     /** Interval at which writer authorization is rechecked. */
     private static final long RECHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Maximum number of cached tokens. The cache avoids verifying a token repeatedly. */
-    private static final int MAX_CACHED_TOKENS = 16;
+    /** The cache avoids verifying a token repeatedly. It holds about 16 of typical size. */
+    private static final int MAX_CACHED_CHARS = 8 << 10;
+
+    private static final int CACHE_ENTRY_OVERHEAD = 128;
 
     private final WireConnection connection;
     private final Authorizer authorizer;
     private final AccessService access;
     private final QuotaManager quotas;
     private final Map<String, StoreToken> tokenCache = new LinkedHashMap<>(0, 0.75f, true);
+    private int cachedChars;
 
     /** The {@link System#nanoTime} of the last writer check. */
     private long lastWriterCheckNanos = System.nanoTime();
@@ -84,11 +87,26 @@ final class WireAccessFilter {
         this.quotas = node.quotas();
     }
 
+    /** Makes the bearer of a request's token the owner of the connection, if the token allows the request. */
+    void identifyIfAllowed(Request request) {
+        if (Authorizer.isAllowed(token(request), operationOf(request), request.segment(), connection.nowMillis())) {
+            identify(request);
+        }
+    }
+
+    private void identify(Request request) {
+        String bearer = token(request).bearer();
+        boolean isAnonymous = access == AccessService.OPEN || bearer.equals(AccessService.ANONYMOUS.id());
+        connection.flow().identify(isAnonymous ? connection.flow().owner() : BudgetOwner.ofAccount(bearer));
+    }
+
     /** Returns whether a request is authorized. If not, sends the error reply. */
     boolean authorize(Request request) {
         Verdict verdict = check(request);
         if (verdict != Verdict.ALLOWED) {
             deny(request, verdict);
+        } else if (!connection.flow().isIdentified()) {
+            identify(request);
         }
         return verdict == Verdict.ALLOWED && checkConnectionQuota(request) && checkConnectionLimit(request);
     }
@@ -135,7 +153,9 @@ final class WireAccessFilter {
 
     private void deny(Request request, Verdict verdict) {
 
-        if (verdict == Verdict.DENIED && request instanceof AppendCommand.SetupAppend setup) {
+        if (verdict == Verdict.DENIED
+                && request instanceof AppendCommand.SetupAppend setup
+                && connection.frameBytes() <= FlowControl.REQUEST_OVERHEAD) {
             connection.submit(
                     new SegmentCommand.GetAttribute(setup.segment(), setup.writerId()),
                     new DeniedWriterSetup(connection, setup.requestId(), setup.segment()));
@@ -147,8 +167,8 @@ final class WireAccessFilter {
 
     /** Denies an append by a writer that was set up without write access, and closes the connection. */
     void denyAppend(WireWriterSession writer, long requestId) {
-        Verdict verdict = authorizer.authorize(
-                origin(), token(writer.setup()), "Append", Operation.WRITE_STREAM, writer.segment());
+        Verdict verdict =
+                authorizer.authorize(origin(), writer.token(), "Append", Operation.WRITE_STREAM, writer.segment());
         connection.send(new AuthTokenCheckFailed(
                 requestId,
                 verdict == Verdict.DENIED ? AuthTokenCheckFailed.CHECK_FAILED : AuthTokenCheckFailed.EXPIRED));
@@ -184,8 +204,11 @@ final class WireAccessFilter {
         if (token == null) {
             token = access.parseStoreToken(request.delegationToken());
             tokenCache.put(request.delegationToken(), token);
-            if (tokenCache.size() > MAX_CACHED_TOKENS) {
-                tokenCache.remove(tokenCache.keySet().iterator().next());
+            cachedChars += CACHE_ENTRY_OVERHEAD + request.delegationToken().length();
+            while (cachedChars > MAX_CACHED_CHARS) {
+                String oldest = tokenCache.keySet().iterator().next();
+                tokenCache.remove(oldest);
+                cachedChars -= CACHE_ENTRY_OVERHEAD + oldest.length();
             }
         }
         return token;

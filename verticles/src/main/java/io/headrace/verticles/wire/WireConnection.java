@@ -5,6 +5,7 @@ import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.wire.FailureReply;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.FrameHeader;
+import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireDecoder;
@@ -25,6 +26,7 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,9 @@ import org.slf4j.LoggerFactory;
  */
 final class WireConnection {
     private static final Logger LOG = LoggerFactory.getLogger(WireConnection.class);
+
+    /** The heap for each decoded key, value or other list element, excluding its bytes. */
+    static final int ELEMENT_OVERHEAD = 128;
 
     /** Time allowed for the peer to read the final replies before the connection is aborted. */
     private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
@@ -66,7 +71,7 @@ final class WireConnection {
     private final DeferredRequestQueue deferred;
     private final WireWriterManager writers;
     private final WireReplyQueue replies = new WireReplyQueue();
-    private final Deque<QueuedReply> deferredReplies = new ArrayDeque<>(0);
+    private final Deque<PendingRequest> deferredReplies = new ArrayDeque<>(0);
     private final FlowControl flow;
     private final Outbox outbox;
     private final Consumer<WireConnection> closeHandler;
@@ -84,10 +89,10 @@ final class WireConnection {
         this.id = node.nextConnectionId();
         this.accessFilter = new WireAccessFilter(this, node);
         this.batcher = new CommandBatcher(node.partitions());
-        this.flow = new FlowControl(node, context, socket, this::parse);
+        this.flow = new FlowControl(node, context, socket, this::parse, this::backlog);
         this.deferred = new DeferredRequestQueue(node, flow);
         this.writers = new WireWriterManager(this, node, batcher, deferred);
-        this.outbox = new Outbox(socket, node.counters(), flow.unsent(), this::onWritten);
+        this.outbox = new Outbox(socket, node.counters(), flow::unsent, this::onWritten);
         this.closeHandler = closeHandler;
     }
 
@@ -119,6 +124,11 @@ final class WireConnection {
     /** Returns the size of the command being executed. */
     int frameBytes() {
         return frameBytes;
+    }
+
+    /** Returns the heap size of the command being executed, given its number of list elements. */
+    int decodedBytes(int elements) {
+        return frameBytes + elements * ELEMENT_OVERHEAD;
     }
 
     WireAccessFilter accessFilter() {
@@ -165,8 +175,13 @@ final class WireConnection {
         }
         isParsing = false;
         received.compact();
-        if (state == State.OPEN) {
-            flow.onParsed(received.readableBytes() + writers.blockBytes(), more);
+        int partialBytes = received.readableBytes() + writers.blockBytes();
+        if (flow.partialFrame().isOverdrawn(partialBytes)) {
+            fail("the connections of " + flow.owner() + " have exceeded their share of the "
+                    + node.options().limits().partialFrameBytes()
+                    + " bytes for incomplete commands; use fewer connections");
+        } else if (state == State.OPEN) {
+            flow.onParsed(partialBytes, more);
         }
     }
 
@@ -206,6 +221,11 @@ final class WireConnection {
         if (flow.isWriteNext() || received.readableBytes() - FrameHeader.BYTES < length) {
             return false;
         }
+        if (!flow.isIdentified() && identify(type, length)) {
+            // Parse the frame again if the new owner has capacity. Otherwise each new connection would get one request
+            // for free.
+            return true;
+        }
         if (writers.blockBytes() > 0) {
             // The end of an append block is covered by the block's permit.
             flow.recordInbound(FrameHeader.BYTES + length);
@@ -217,6 +237,14 @@ final class WireConnection {
         flow.partialFrame().onFrameCompleted();
         WireCommandDispatcher.execute(this, WireDecoder.decode(type, received.take(length, writers.buffersOf(type))));
         return true;
+    }
+
+    private boolean identify(int type, int length) {
+        if (Request.class.isAssignableFrom(WireDecoder.typeOf(type))) {
+            ByteBuf payload = received.peek(FrameHeader.BYTES + length).skipBytes(FrameHeader.BYTES);
+            accessFilter.identifyIfAllowed((Request) WireDecoder.decode(type, payload));
+        }
+        return flow.isIdentified();
     }
 
     // ---- Command submission
@@ -250,21 +278,24 @@ final class WireConnection {
         }
     }
 
-    /** @throws WireFormatException if too many reads are pending */
     void submitRead(SegmentCommand read, PendingRead pending) {
-        if (!flow.tryStartRead()) {
-            throw new WireFormatException(
-                    "too many pending reads (limit: " + node.options().waitingReads() + ")");
-        }
         int partition = partitionOf(read.segment());
-        deferred.submitOrDefer(pending, partition, frameBytes, () -> submitRead(partition, read, pending));
+        deferred.submitOrDefer(
+                pending,
+                partition,
+                frameBytes + FlowControl.REQUEST_OVERHEAD,
+                () -> submitRead(partition, read, pending));
     }
 
     private void submitRead(int partition, SegmentCommand read, PendingRead pending) {
         HostedPartition<SegmentCommand, SegmentReply> owner = batcher.owner(partition);
         if (owner == null) {
-            flow.onReadCompleted();
             send(new WrongHost(pending.requestId, read.segment()));
+        } else if (!flow.bindings().tryAddRead(pending.segment, pending.cost)) {
+            // Clients retry after this reply, and the connection's other reads continue.
+            String reason = flow.bindings().limitMessage();
+            node.log().warn("Rejected a read from {}: {}", socket.remoteAddress(), reason);
+            send(new WrongHost(pending.requestId, read.segment(), "", reason));
         } else {
             batcher.add(partition, owner, read, pending);
         }
@@ -337,22 +368,20 @@ final class WireConnection {
         }
     }
 
-    /**
-     * Defers a reply if the peer has not read the earlier ones, and returns whether it was deferred. Deferred replies
-     * are not yet encoded, and still count as in-flight requests.
-     */
-    boolean deferIfBacklogged(QueuedReply reply) {
-        if (flow.canReply(outbox.pendingBytes())) {
-            return false;
-        }
-        deferredReplies.addLast(reply);
-        return true;
+    private int backlog() {
+        return outbox.pendingBytes();
+    }
+
+    /** Queues a reply without encoding it. It still counts as an in-flight request. */
+    void defer(PendingRequest request) {
+        deferredReplies.addLast(request);
     }
 
     private void deliverDeferredReplies() {
         try {
-            while (!deferredReplies.isEmpty() && flow.canReply(outbox.pendingBytes())) {
-                deferredReplies.removeFirst().deliver();
+            while (!deferredReplies.isEmpty()
+                    && flow.canReply(deferredReplies.getFirst().replyBytes())) {
+                deferredReplies.removeFirst().send();
             }
         } catch (RuntimeException e) {
             LOG.error("Failed to deliver a deferred reply to {}", socket.remoteAddress(), e);
@@ -372,13 +401,16 @@ final class WireConnection {
             fail(timeout);
         } else if (flow.shouldEvict(outbox.nanosWithoutProgress(now))) {
             fail("client has not read any replies for "
-                    + node.options().limits().stalledMillis() + " ms while the node is low on buffer memory");
+                    + TimeUnit.NANOSECONDS.toMillis(outbox.nanosWithoutProgress(now)) + " ms while " + flow.owner()
+                    + " is low on buffer memory");
             Sockets.abort(socket);
         } else {
+            deliverDeferredReplies();
             flow.resumeIfPossible();
             writers.notifyMoved();
             writers.retry(now);
             deferred.resumeDue(now);
+            flow.settle();
             batcher.flush();
             outbox.flush();
             // No keep-alive is needed while replies are pending.
@@ -445,11 +477,10 @@ final class WireConnection {
         outbox.close();
         node.counters().closed.increment();
         closeHandler.accept(this);
-        // Resume so that Vert.x emits the buffers queued while paused, which would otherwise leak.
-        socket.resume();
     }
 
     private void releaseAll() {
+        flow.settle();
         received.clear();
         replies.close();
         deferredReplies.forEach(QueuedReply::discard);

@@ -2,7 +2,8 @@
 package io.headrace.verticles.wire;
 
 /**
- * Limits the memory that peers can occupy with incomplete commands and unsent replies.
+ * Limits the memory that peers can occupy with incomplete commands and unsent replies. The sizes are divided among
+ * owners, and the conditions below apply to the share of a connection's owner.
  *
  * @param partialFrameBytes the limit for incomplete commands across all connections; when it is reached, connections
  *     with an incomplete command are paused
@@ -10,7 +11,7 @@ package io.headrace.verticles.wire;
  * @param firstFrameMillis the time allowed for the first command to arrive before the connection is closed
  * @param frameMillis the time allowed for any command to arrive completely before the connection is closed
  * @param stalledMillis replaces {@code frameMillis} while {@code partialFrameBytes} is reached. Also the timeout for a
- *     peer that is not reading its replies while more than half of {@code unsentBytes} is used or the node's request
+ *     peer that is not reading its replies while {@code unsentBytes} is under pressure or the request
  *     budget is full
  */
 public record WireLimits(

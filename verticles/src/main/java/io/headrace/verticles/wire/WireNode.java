@@ -28,6 +28,9 @@ public final class WireNode {
      */
     private static final long MAX_RETAINED_BYTES = 32 << 20;
 
+    /** With three, an owner's share is one, and all anonymous clients together leave one free. */
+    private static final int EXEMPTIONS = 3;
+
     private static final AtomicInteger NODES = new AtomicInteger();
 
     private final int number = NODES.incrementAndGet();
@@ -43,7 +46,8 @@ public final class WireNode {
     private final AtomicLong connections = new AtomicLong();
     private final ConnectionLimiter limit;
     private final ByteBudget partialFrames;
-    private final ByteBudget exemption = new ByteBudget(1);
+    private final ByteBudget exemptions = new ByteBudget(EXEMPTIONS);
+    private final ByteBudget bindings;
     private final ByteBudget unsent;
     private final AppendRateLimiter appendRate = new AppendRateLimiter(System::nanoTime);
     private volatile boolean writesPaused;
@@ -54,8 +58,8 @@ public final class WireNode {
      * Creates the shared state.
      *
      * @param streams reports the formats of streams
-     * @param requestBytes the limit for in-flight appends and requests across all connections. All connections are
-     *     paused at the limit, and resume when a quarter of it is free
+     * @param requestBytes the limit for in-flight appends and requests across all connections. An owner's
+     *     connections are paused when its share is full
      * @param access verifies tokens
      */
     public WireNode(
@@ -74,6 +78,7 @@ public final class WireNode {
         this.options = options;
         this.limit = new ConnectionLimiter("store", options.connections());
         this.partialFrames = new ByteBudget(options.limits().partialFrameBytes());
+        this.bindings = new ByteBudget(options.bindingBytes(), options.bindingBytes() / 8 * 7);
         long unsentBytes = options.limits().unsentBytes();
         this.unsent = new ByteBudget(unsentBytes, unsentBytes / 2);
     }
@@ -191,9 +196,14 @@ public final class WireNode {
         return requestBytes.inFlight() + partialFrames.inFlight() < MAX_RETAINED_BYTES;
     }
 
-    /** Returns the single permit that lets a connection complete its frame while {@link #partialFrames} is full. */
-    ByteBudget exemption() {
-        return exemption;
+    /** Returns the permits that let one connection complete its frame while its share of {@link #partialFrames} is full. */
+    ByteBudget exemptions() {
+        return exemptions;
+    }
+
+    /** Returns the budget for writers, pending reads and transient segments. */
+    ByteBudget bindings() {
+        return bindings;
     }
 
     /** Returns the budget for unsent replies. Above the low-water mark, stalled clients are disconnected. */

@@ -12,8 +12,7 @@ import io.headrace.codecs.node.NodeLimits;
  * @param connections the maximum number of connections; further ones are rejected
  * @param requestBytes the size of in-flight appends and requests at which a connection is paused, excluding segment
  *     reads
- * @param requests the number of in-flight requests at which a connection is paused, excluding segment reads
- * @param waitingReads the maximum number of pending reads; a connection that exceeds it is closed
+ * @param bindingBytes the budget for the writers and pending reads of all connections, of which one owner gets half
  * @param unsentBytes the size of unsent replies at which a connection is paused; reads return less data as usage
  *     approaches it
  * @param limits the limits for incomplete commands and unsent replies across all connections
@@ -24,8 +23,7 @@ public record WireOptions(
         int controllerPort,
         int connections,
         int requestBytes,
-        int requests,
-        int waitingReads,
+        long bindingBytes,
         int unsentBytes,
         WireLimits limits) {
 
@@ -36,8 +34,8 @@ public record WireOptions(
             9090,
             NodeLimits.DEFAULT_CONNECTIONS,
             16 << 20,
-            1024,
-            65_536,
+            // Two owners together then stay within the quarter of the heap that the partitions allow.
+            Runtime.getRuntime().maxMemory() / 8 * 3,
             8 << 20,
             WireLimits.DEFAULT);
 
@@ -45,9 +43,9 @@ public record WireOptions(
         if (port < 0 || port > 65_535) {
             throw new IllegalArgumentException("port must be between 0 and 65535, got " + port);
         }
-        if (connections < 1 || requestBytes < 1 || requests < 1 || waitingReads < 1 || unsentBytes < 1) {
+        if (connections < 1 || requestBytes < 1 || bindingBytes < 1 || unsentBytes < 1) {
             throw new IllegalArgumentException("limits must be positive, got connections=" + connections
-                    + ", requestBytes=" + requestBytes + ", requests=" + requests + ", waitingReads=" + waitingReads
+                    + ", requestBytes=" + requestBytes + ", bindingBytes=" + bindingBytes
                     + ", unsentBytes=" + unsentBytes);
         }
     }
@@ -80,8 +78,7 @@ public record WireOptions(
                 newControllerPort,
                 newConnections,
                 requestBytes,
-                requests,
-                waitingReads,
+                bindingBytes,
                 unsentBytes,
                 newLimits);
     }

@@ -94,6 +94,13 @@ final class WireReceiveBuffer {
         return (long) getInt(offset) << Integer.SIZE | Integer.toUnsignedLong(getInt(offset + Integer.BYTES));
     }
 
+    /** Returns a view of the next {@code size} bytes, which is valid until they are consumed and needs no release. */
+    ByteBuf peek(int size) {
+        CompositeByteBuf view = new CompositeByteBuf(UnpooledByteBufAllocator.DEFAULT, false, Integer.MAX_VALUE);
+        pieces.forEach(piece -> view.addComponent(true, piece.bytes.slice()));
+        return view.writerIndex(size);
+    }
+
     /** Discards the next {@code size} bytes. */
     void skip(int size) {
         bytes -= size;
@@ -179,7 +186,9 @@ final class WireReceiveBuffer {
         Piece first = pieces.getFirst();
         ByteBuf taken;
         if (!first.isPooled) {
-            taken = first.bytes.readSlice(size);
+            // A request can wait for its peer indefinitely, and must not pin more memory than it is charged for.
+            boolean wouldPin = retained == null && first.bytes.capacity() - size > FlowControl.REQUEST_OVERHEAD;
+            taken = wouldPin ? readCopy(first.bytes, size) : first.bytes.readSlice(size);
         } else if (retained != null && shouldRetain(first.bytes, size)) {
             taken = retained.readSlice(first.bytes, size);
         } else {

@@ -82,13 +82,19 @@ final class WireWriterManager {
         return AppendCommand.class.isAssignableFrom(command) && command != AppendCommand.SetupAppend.class;
     }
 
-    void setUp(AppendCommand.SetupAppend setup) {
+    void setUp(AppendCommand.SetupAppend request) {
+        // The token's text would be the largest part of a writer.
+        var setup = new AppendCommand.SetupAppend(request.requestId(), request.writerId(), request.segment(), "");
         accept(setup);
+        WireWriterSession previous = writers.get(setup.writerId());
+        if (previous == null || !previous.segment().equals(setup.segment())) {
+            connection.flow().bindings().addWriter(setup.segment());
+        }
         WireWriterSession writer = new WireWriterSession(
                 connection,
                 setup,
                 connection.partitionOf(setup.segment()),
-                connection.accessFilter().token(setup));
+                connection.accessFilter().token(request));
         deferred.resume(setup.writerId()); // submits any earlier setup for this writer
         writers.put(setup.writerId(), writer);
         deferred.submitOrDefer(
@@ -147,7 +153,9 @@ final class WireWriterManager {
 
     /** Retries the setup of waiting writers at most once per second. Should be called more often than that. */
     void retry(long now) {
-        if (waiting.isEmpty() || now - lastRetryNanos < RETRY_INTERVAL_NANOS) {
+        if (waiting.isEmpty()
+                || now - lastRetryNanos < RETRY_INTERVAL_NANOS
+                || connection.flow().isFull()) {
             return;
         }
         lastRetryNanos = now;
@@ -254,7 +262,7 @@ final class WireWriterManager {
         node.counters().appendedBytes.add(append.data().readableBytes());
         WireWriterSession.InFlightAppend inFlight = writer.trackAppend(append, buffers);
         buffers = new RetainedBuffers();
-        connection.flow().requestBytes().reserve(inFlight.cost());
+        connection.flow().onRequestSubmitted(inFlight.cost());
         connection.flow().onAppendSubmitted(append.data().readableBytes());
         batcher.add(
                 writer.partition(),

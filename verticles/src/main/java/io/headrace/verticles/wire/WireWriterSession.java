@@ -129,6 +129,10 @@ final class WireWriterSession {
         }
     }
 
+    StoreToken token() {
+        return token;
+    }
+
     SetupAppend setup() {
         return setup;
     }
@@ -166,7 +170,7 @@ final class WireWriterSession {
     }
 
     private void onReply(InFlightAppend append, @Nullable SegmentReply reply, String lostReason) {
-        connection.flow().requestBytes().release(append.cost);
+        connection.flow().onRequestCompleted(append.cost);
         long previousEnd = endOffset;
         if (reply instanceof SegmentReply.Appended done) {
             endOffset = done.length();

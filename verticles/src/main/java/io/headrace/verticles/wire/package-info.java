@@ -8,19 +8,24 @@
  *
  * <p>{@code WireConnection} parses frames and sends replies, {@code WireCommandDispatcher} dispatches commands by type,
  * {@code WireAccessFilter} checks tokens, and {@code FlowControl} pauses and resumes the socket. All memory held on behalf of a
- * peer is counted per connection and per node, and peers are throttled rather than disconnected:
+ * peer is charged to an owner's share of a node-wide budget. The owner is the connection's address until its first authorized
+ * request, and from then on the account in that request's token. The gateway has the account of the node.
  *
  * <ul>
- *   <li><b>Requests</b> other than reads are in flight from submission until the partition replies. Sockets are paused
- *       at the limit. Deferred requests ({@code DeferredRequestQueue}) also count, including reads.
- *   <li><b>Partial frames</b> have a node-wide limit. Above it, connections with a partial frame are read one at a
- *       time, and a peer that does not complete its frame is disconnected. A malformed frame is logged and closes only
+ *   <li><b>Requests</b> other than reads are in flight, with their decoded size, until their reply is encoded. The owner's
+ *       sockets are paused at its share. Deferred requests ({@code DeferredRequestQueue}) also count, including reads.
+ *   <li><b>Partial frames</b> include all input that is not yet executed. Above its share, an owner's connections are read
+ *       one at a time, and those that do not complete their frame are closed. A malformed frame is logged and closes only
  *       its own connection.
- *   <li><b>Replies</b> are queued unencoded until the peer has read the previous ones. Reads return less data as the
- *       unsent backlog grows. Stalled peers are disconnected while the node-wide backlog is high.
- *   <li><b>Pending reads</b> are limited by count per connection. A connection that exceeds the limit is closed.
+ *   <li><b>Replies</b> are queued unencoded until the previous ones have been read. Reads return less data as the
+ *       unsent backlog grows. Stalled peers are disconnected while their owner's backlog is high.
+ *   <li><b>Writers, pending reads and transient segments</b> do not complete by themselves, so waiting would not help.
+ *       They are refused beyond the share ({@code BindingTracker}).
  *   <li><b>Connections</b> are limited per listener and divided among owners ({@code ConnectionLimiter}).
  * </ul>
+ *
+ * <p>Requests and replies also have a limit per connection, so that one stalled process does not stop its whole account.
+ * Pausing acts only after a socket read, so an owner that still exceeds a share by 32 MiB loses connections or replies.
  *
  * <p><b>Whole events.</b> A stream of records, and a writer without update permission, must add whole events. The latter
  * must not add reserved record headers. {@code WireWriterManager} scans each append in place. Segments do not store their

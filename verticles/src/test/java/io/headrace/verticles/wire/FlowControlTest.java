@@ -5,8 +5,10 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
+import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
@@ -38,6 +40,10 @@ final class FlowControlTest {
     private static final UUID WRITER = new UUID(1, 2);
     private static final int BLOCK = 64 << 10;
     private static final int MIB = 1 << 20;
+    private static final int FOUR_REQUESTS = 4 * FlowControl.REQUEST_OVERHEAD;
+
+    /** A budget of which one owner's half holds a writer and twenty reads. */
+    private static final int TWENTY_READS = 2 * (BindingTracker.SEGMENT_BYTES + 21 * BindingTracker.bytesOf(SEGMENT));
 
     private TestStore store;
     private Vertx vertx;
@@ -45,12 +51,11 @@ final class FlowControlTest {
     @BeforeEach
     void setUp(Vertx vertx) {
         this.vertx = vertx;
-        store = new TestStore(vertx, options(MIB, 1024, 1024, MIB), 64L * MIB);
+        store = new TestStore(vertx, options(MIB, 4 * MIB, MIB), 64L * MIB);
     }
 
-    private static WireOptions options(int requestBytes, int requests, int waitingReads, int unsentBytes) {
-        return new WireOptions(
-                "127.0.0.1", 0, 9090, 100, requestBytes, requests, waitingReads, unsentBytes, WireLimits.DEFAULT);
+    private static WireOptions options(int requestBytes, int bindingBytes, int unsentBytes) {
+        return new WireOptions("127.0.0.1", 0, 9090, 100, requestBytes, bindingBytes, unsentBytes, WireLimits.DEFAULT);
     }
 
     private void restart(WireOptions options, long requestBytes) {
@@ -123,7 +128,7 @@ final class FlowControlTest {
 
     @Test
     void enforcesNodeWideRequestLimit() throws Exception {
-        restart(options(16 * MIB, 1024, 1024, MIB), 2L * MIB);
+        restart(options(16 * MIB, 4 * MIB, MIB), 2L * MIB);
         UUID other = new UUID(3, 4);
         try (WireClient first = writer(WRITER, SEGMENT);
                 WireClient second = writer(other, "s/b/0.#epoch.0")) {
@@ -217,7 +222,7 @@ final class FlowControlTest {
     @Test
     void boundsMemoryForConcurrentReads() {
         restart(
-                options(16 * MIB, 1024, 1024, 64 * MIB).withLimits(new WireLimits(MIB, MIB, 60_000, 60_000, 60_000)),
+                options(16 * MIB, 4 * MIB, 64 * MIB).withLimits(new WireLimits(MIB, MIB, 60_000, 60_000, 60_000)),
                 64L * MIB);
         int appends = 256;
         int reads = 300;
@@ -253,7 +258,7 @@ final class FlowControlTest {
     @Test
     void evictsStalledPeerUnderMemoryPressure() {
         restart(
-                options(MIB, 1024, 65_536, 16 * MIB).withLimits(new WireLimits(MIB, 4 * MIB, 60_000, 60_000, 500)),
+                options(MIB, 4 * MIB, 16 * MIB).withLimits(new WireLimits(MIB, 4 * MIB, 60_000, 60_000, 500)),
                 64L * MIB);
         fill(32);
         try (WireClient stalled = new WireClient(store.port, 8 << 10);
@@ -282,7 +287,7 @@ final class FlowControlTest {
 
     @Test
     void abortsStalledConnectionAfterCloseTimeout() {
-        restart(options(MIB, 1024, 1024, 64 * MIB), 64L * MIB);
+        restart(options(MIB, 4 * MIB, 64 * MIB), 64L * MIB);
         fill(32);
         long before = store.node.counters().bytesSent();
         try (WireClient client = new WireClient(store.port, 8 << 10)) {
@@ -299,7 +304,7 @@ final class FlowControlTest {
 
     @Test
     void repliesToAllPipelinedRequests() {
-        restart(options(MIB, 4, 1024, MIB), 64L * MIB);
+        restart(options(FOUR_REQUESTS, MIB, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             int requests = 2000;
             for (int i = 0; i < requests; i++) {
@@ -331,7 +336,7 @@ final class FlowControlTest {
 
     @Test
     void servesAppendsWhileReadsArePending() {
-        restart(options(MIB, 4, 20, MIB), 64L * MIB);
+        restart(options(FOUR_REQUESTS, TWENTY_READS, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             for (int i = 0; i < 20; i++) {
                 client.send(new ReadSegment(SEGMENT, 0, 10, "", i));
@@ -347,13 +352,18 @@ final class FlowControlTest {
     }
 
     @Test
-    void closesConnectionWithTooManyPendingReads() {
-        restart(options(MIB, 4, 20, MIB), 64L * MIB);
+    void rejectsReadsAndWritersBeyondShare() {
+        restart(options(FOUR_REQUESTS, TWENTY_READS, MIB), 64L * MIB);
         try (WireClient client = writer(WRITER, SEGMENT)) {
             for (int i = 0; i < 21; i++) {
                 client.send(new ReadSegment(SEGMENT, 0, 10, "", i));
             }
-            client.assertClosed();
+            WrongHost rejection = client.read(WrongHost.class);
+            assertThat(rejection.requestId()).isEqualTo(20);
+            assertThat(rejection.serverStackTrace()).contains("anonymous/127.0.0.1", "share of the heap");
+
+            client.send(new SetupAppend(ID, new UUID(3, 4), SEGMENT, "")).assertClosed();
+            eventually("the share is released", () -> store.node.bindings().inFlight() == 0);
         }
     }
 

@@ -338,9 +338,7 @@ final class WireTablesTest {
         client.close();
         store.close();
         store = new TestStore(
-                vertx,
-                new WireOptions("127.0.0.1", 0, 9090, 100, bytes, 1024, 1024, bytes, WireLimits.DEFAULT),
-                64L * MIB);
+                vertx, new WireOptions("127.0.0.1", 0, 9090, 100, bytes, MIB, bytes, WireLimits.DEFAULT), 64L * MIB);
         client = store.connect();
         create();
     }
