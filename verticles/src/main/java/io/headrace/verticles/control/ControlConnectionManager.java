@@ -1,13 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.platform.LogLimiter;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.vertx.Channels;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpHeaders;
@@ -16,7 +17,6 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.common.GrpcStatus;
-import io.vertx.grpc.common.InvalidMessageException;
 import io.vertx.grpc.common.MessageSizeOverflowException;
 import io.vertx.grpc.server.GrpcServerRequest;
 import java.io.IOException;
@@ -38,14 +38,14 @@ final class ControlConnectionManager {
 
     private final ConnectionLimiter limit;
     private final InFlightCallLimiter calls;
-    private final UnsentBytesLimiter unsent;
+    private final CallScheduler scheduler;
     private final int idleSeconds;
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
 
-    ControlConnectionManager(ControlOptions options) {
+    ControlConnectionManager(ControlOptions options, CallScheduler scheduler) {
         this.limit = new ConnectionLimiter("controller", options.maxConnections());
-        this.calls = new InFlightCallLimiter(options.callBytes(), options.maxConnections());
-        this.unsent = new UnsentBytesLimiter(new ByteBudget(options.callBytes()));
+        this.calls = new InFlightCallLimiter(options.callBytes());
+        this.scheduler = scheduler;
         this.idleSeconds = options.idleSeconds();
     }
 
@@ -59,23 +59,33 @@ final class ControlConnectionManager {
         limit.register(Channels.of(connection));
         Channels.setIdleTimeout(connection, idleSeconds);
         Channels.copyInput(connection);
-        unsent.register(Channels.of(connection));
+        Channels.limitReadBatch(connection);
+        scheduler.register(Channels.of(connection));
         boolean isHttp2 = AuthorityHeaderRewriter.keepFirstEntry(connection);
         connection.exceptionHandler(cause -> logFailure(connection, isHttp2, cause));
         Http2ConnectionHandler http2 = Channels.of(connection).pipeline().get(Http2ConnectionHandler.class);
         if (http2 != null) {
-            calls.track(http2, bytes -> onCallLimitExceeded(connection, bytes));
+            calls.track(Channels.of(connection), http2, reason -> onCallLimitExceeded(connection, http2, reason));
         }
     }
 
-    private void onCallLimitExceeded(HttpConnection connection, long bytes) {
-        log.warn(
-                "Closed connection from {}: in-flight calls use {} bytes, which exceeds the memory" + " limit",
-                connection.remoteAddress(),
-                bytes);
+    private void onCallLimitExceeded(HttpConnection connection, Http2ConnectionHandler http2, String reason) {
+        log.warn("Closed connection from {}: {}", connection.remoteAddress(), reason);
         Channel channel = Channels.of(connection);
         // Defer the close until the rest of the current read has been processed.
-        channel.eventLoop().execute(() -> Channels.abort(channel));
+        channel.eventLoop().execute(() -> {
+            ChannelHandlerContext context = channel.pipeline().context(http2);
+            if (context != null) {
+                var unused = http2.goAway(
+                        context,
+                        http2.connection().remote().lastStreamCreated(),
+                        Http2Error.ENHANCE_YOUR_CALM.code(),
+                        ByteBufUtil.writeUtf8(context.alloc(), reason),
+                        context.newPromise());
+                context.flush();
+            }
+            Channels.abort(channel);
+        });
     }
 
     /**
@@ -138,7 +148,7 @@ final class ControlConnectionManager {
      * Rejects a message that is oversized or of the wrong type. An oversized message also closes the connection,
      * because the rest of it would still arrive.
      */
-    void rejectInvalidMessage(String procedure, GrpcServerRequest<?, ?> call, InvalidMessageException cause) {
+    void rejectInvalidMessage(String procedure, GrpcServerRequest<?, ?> call, Exception cause) {
         HttpConnection connection = call.connection();
         if (cause instanceof MessageSizeOverflowException overflow) {
             String reason = "message size of " + overflow.messageSize() + " bytes exceeds the limit of "

@@ -10,8 +10,8 @@ package io.headrace.verticles.control;
  * @param initialIdleSeconds the idle timeout for connections that have not sent any data; gRPC clients send data immediately
  * @param idleSeconds the idle timeout for all other connections; must exceed the time that a call waits for its
  *     response
- * @param callBytes the limit for in-flight calls across all connections, and separately for unsent responses. When
- *     unsent responses exceed it, stalled peers are disconnected
+ * @param callBytes the limit for received calls across all connections, and separately for decoded requests and for unsent
+ *     responses. One owner gets half of each
  */
 public record ControlOptions(
         String host, int port, int maxConnections, int initialIdleSeconds, int idleSeconds, long callBytes) {

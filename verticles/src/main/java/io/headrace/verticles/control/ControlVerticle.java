@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
 import io.headrace.codecs.control.MirrorSegmentResponse;
@@ -16,6 +18,7 @@ import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.TableSegmentsRequest;
 import io.headrace.codecs.control.TableSegmentsResponse;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.partition.ReplyTo;
@@ -43,9 +46,11 @@ import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.quota.StreamQuota;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -61,6 +66,7 @@ import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerOptions;
 import io.vertx.grpc.server.GrpcServerRequest;
 import io.vertx.grpc.server.GrpcServerResponse;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -103,6 +109,7 @@ public final class ControlVerticle extends VerticleBase {
     private final Authorizer authorizer;
     private final DelegationTokenIssuer tokenIssuer;
     private final ControlConnectionManager connections;
+    private final CallScheduler scheduler;
     private final ControlCounters counters = new ControlCounters();
     private final MirrorLagTracker mirrorLags = new MirrorLagTracker();
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
@@ -132,7 +139,8 @@ public final class ControlVerticle extends VerticleBase {
         this.tls = tls;
         this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.tokenIssuer = new DelegationTokenIssuer(authorizer);
-        this.connections = new ControlConnectionManager(options);
+        this.scheduler = new CallScheduler(options.callBytes());
+        this.connections = new ControlConnectionManager(options, scheduler);
     }
 
     /** Makes the clients of this listener known to the node's monitor. */
@@ -195,6 +203,12 @@ public final class ControlVerticle extends VerticleBase {
         tls.register(starting::updateSSLOptions);
         vertx.setPeriodic(QUOTA_REFILL_MILLIS, timer -> quotas.refill());
         return starting.listen();
+    }
+
+    @Override
+    public Future<?> stop() {
+        scheduler.close();
+        return Future.succeededFuture();
     }
 
     private List<Endpoint> controllers() {
@@ -292,44 +306,89 @@ public final class ControlVerticle extends VerticleBase {
                 .isAudited()) {
             var unused = ProcedureOutcomes.wasApplied(procedure.request(), procedure.response());
         }
-        ServiceMethod<Q, A> method = ServiceMethod.server(
-                SERVICE,
-                procedure.name(),
-                GrpcMessageEncoder.encoder(),
-                GrpcMessageDecoder.decoder(procedure.request()));
+        ServiceMethod<Buffer, A> method = ServiceMethod.server(
+                SERVICE, procedure.name(), GrpcMessageEncoder.encoder(), GrpcMessageDecoder.IDENTITY);
         grpc.callHandler(method, call -> {
             call.invalidMessageHandler(cause -> connections.rejectInvalidMessage(procedure.name(), call, cause));
             call.handler(request -> {
                 // Ignore further messages: limits apply per call, and all procedures are unary.
                 call.handler(extraMessage -> {});
-                call(procedure, request, call);
+                try {
+                    admit(procedure, request.getBytes(), call);
+                } catch (IOException e) {
+                    connections.rejectInvalidMessage(procedure.name(), call, e);
+                }
             });
         });
     }
 
+    /** Decodes a request only if its owner has room for the result, which can be fifty times as large. */
+    private <Q extends Message, A extends Message> void admit(
+            Procedure<Q, A> procedure, byte[] encoded, GrpcServerRequest<Buffer, A> call) throws IOException {
+        counters.recordCall();
+        CompletableFuture<Principal> login = logIn(procedure, call);
+        BudgetOwner owner =
+                login.isDone() && !login.isCompletedExceptionally() && login.join() != AccessService.ANONYMOUS
+                        ? login.join().owner(addressOf(call))
+                        : ConnectionOwner.of(Channels.of(call.connection()));
+        CallScheduler.Reservation memory = scheduler.newReservation(
+                owner, MessageSizes.decodedBytes(procedure.request().getDescriptorForType(), encoded));
+        if (!memory.tryCharge(owner)) {
+            counters.recordFailure(GrpcStatus.RESOURCE_EXHAUSTED);
+            var unused = call.response()
+                    .status(GrpcStatus.RESOURCE_EXHAUSTED)
+                    .statusMessage(memory.limitMessage())
+                    .end();
+            return;
+        }
+        try {
+            @SuppressWarnings("unchecked") // A message's parser returns its type.
+            Q request = (Q) DiscardUnknownFieldsParser.wrap(procedure.request().getParserForType())
+                    .parseFrom(encoded);
+            call(procedure, request, call, login, memory);
+        } catch (IOException | RuntimeException e) {
+            memory.release();
+            throw e;
+        }
+    }
+
+    private static String addressOf(GrpcServerRequest<?, ?> call) {
+        return String.valueOf(call.connection().remoteAddress().hostAddress());
+    }
+
+    private CompletableFuture<Principal> logIn(Procedure<?, ?> procedure, GrpcServerRequest<?, ?> call) {
+        if (ProcedureActions.of(procedure.name(), procedure.request())
+                .operation()
+                .isPublic()) {
+            return CompletableFuture.completedFuture(AccessService.ANONYMOUS);
+        }
+        return access.authenticate(
+                        call.headers().get(HttpHeaders.AUTHORIZATION),
+                        ClientCertificateUser.resolve(call.connection(), access),
+                        addressOf(call))
+                .toCompletableFuture();
+    }
+
     private <Q extends Message, A extends Message> void call(
-            Procedure<Q, A> procedure, Q request, GrpcServerRequest<Q, A> call) {
+            Procedure<Q, A> procedure,
+            Q request,
+            GrpcServerRequest<Buffer, A> call,
+            CompletableFuture<Principal> login,
+            CallScheduler.Reservation memory) {
         GrpcResponder<A> responder = new GrpcResponder<>(
                 procedure.name(),
                 ProcedureActions.of(procedure.name(), request),
                 counters,
-                new Origin(
-                        Origin.CONTROLLER,
-                        String.valueOf(call.connection().remoteAddress().hostAddress())),
+                new Origin(Origin.CONTROLLER, addressOf(call)),
                 vertx.getOrCreateContext(),
                 Channels.of(call.connection()),
-                call.response());
+                call.response(),
+                memory);
         call.errorHandler(reset -> responder.cancel());
-        counters.recordCall();
         if (responder.action.operation().isPublic()) {
             execute(procedure, request, AccessService.ANONYMOUS, responder);
             return;
         }
-        CompletableFuture<Principal> login = access.authenticate(
-                        call.headers().get(HttpHeaders.AUTHORIZATION),
-                        ClientCertificateUser.resolve(call.connection(), access),
-                        responder.origin.address())
-                .toCompletableFuture();
         if (login.isDone()) {
             onLoginCompleted(procedure, request, login, responder);
         } else {
@@ -358,7 +417,13 @@ public final class ControlVerticle extends VerticleBase {
         }
         access.audit().add(AuditEvent.login(responder.origin, caller));
 
-        String limitError = ConnectionLimiter.admit(responder.connection, caller.owner(responder.origin.address()));
+        BudgetOwner owner = caller.owner(responder.origin.address());
+        ConnectionOwner.set(responder.connection, owner);
+        if (!responder.memory.tryCharge(owner)) {
+            responder.fail(GrpcStatus.RESOURCE_EXHAUSTED, responder.memory.limitMessage());
+            return;
+        }
+        String limitError = ConnectionLimiter.admit(responder.connection, owner);
         if (!limitError.isEmpty()) {
             responder.fail(GrpcStatus.UNAVAILABLE, limitError);
             ControlConnectionManager.closeAfterGracePeriod(responder.connection);
@@ -461,6 +526,19 @@ public final class ControlVerticle extends VerticleBase {
             responder.onUnknownOutcome = () -> authorizer.recordInDoubt(responder.origin, caller, responder.action);
         }
         responder.postProcessor = message -> tokenIssuer.withToken(message, request, caller);
+        if (MessageSizes.hasList(procedure.response().getDescriptorForType())
+                && !responder.action.operation().isPublic()) {
+            int listBytes =
+                    request instanceof TableSegmentsRequest ? CallScheduler.SCAN_BYTES : CallScheduler.LIST_BYTES;
+            responder.memory.whenListFits(
+                    responder.connection, listBytes, () -> invoke(procedure, request, caller, responder));
+        } else {
+            invoke(procedure, request, caller, responder);
+        }
+    }
+
+    private static <Q extends Message, A extends Message> void invoke(
+            Procedure<Q, A> procedure, Q request, Principal caller, GrpcResponder<A> responder) {
         try {
             procedure.body().call(request, caller, responder);
         } catch (IllegalArgumentException e) {
@@ -481,6 +559,8 @@ public final class ControlVerticle extends VerticleBase {
         private final Channel connection;
         private final ResponseQueue responses;
         private final GrpcServerResponse<?, A> response;
+        private final CallScheduler.Reservation memory;
+        private final ChannelFutureListener onClosed = closed -> cancel();
 
         /** Post-processes the response before it is sent. */
         private UnaryOperator<A> postProcessor = UnaryOperator.identity();
@@ -503,7 +583,8 @@ public final class ControlVerticle extends VerticleBase {
                 Origin origin,
                 Context context,
                 Channel connection,
-                GrpcServerResponse<?, A> response) {
+                GrpcServerResponse<?, A> response,
+                CallScheduler.Reservation memory) {
             this.procedure = procedure;
             this.action = action;
             this.counters = counters;
@@ -512,6 +593,7 @@ public final class ControlVerticle extends VerticleBase {
             this.connection = connection;
             this.responses = ResponseQueue.of(connection);
             this.response = response;
+            this.memory = memory;
         }
 
         @Override
@@ -523,6 +605,14 @@ public final class ControlVerticle extends VerticleBase {
         void cancel() {
             cancelled = true;
             responses.cancel(this);
+            if (outcome != null) {
+                release();
+            }
+        }
+
+        private void release() {
+            var unused = connection.closeFuture().removeListener(onClosed);
+            memory.release();
         }
 
         @Override
@@ -537,7 +627,10 @@ public final class ControlVerticle extends VerticleBase {
                     outcome = () -> built;
                     audit.accept(built);
                 }
-                if (!cancelled) {
+                if (cancelled) {
+                    release();
+                } else {
+                    var unused = connection.closeFuture().addListener(onClosed);
                     responses.add(this);
                 }
             });
@@ -559,6 +652,10 @@ public final class ControlVerticle extends VerticleBase {
             Supplier<A> message = Objects.requireNonNull(outcome);
             A built = buildResponse(() -> postProcessor.apply(message.get()));
             if (built == null) {
+                return;
+            }
+            if (!memory.canSend(built.getSerializedSize())) {
+                fail(GrpcStatus.RESOURCE_EXHAUSTED, memory.limitMessage());
                 return;
             }
             end(() -> {
@@ -590,6 +687,9 @@ public final class ControlVerticle extends VerticleBase {
                 end.get().onFailure(this::onCallerDisconnected);
             } catch (IllegalStateException e) {
                 onCallerDisconnected(e);
+            } finally {
+                outcome = null;
+                release();
             }
         }
 

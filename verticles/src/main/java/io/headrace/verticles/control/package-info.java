@@ -6,8 +6,10 @@
  * maps the request to a command and the reply to a response. A second table ({@code ProcedureActions}) maps each call to the
  * action that is authorized.
  *
- * <p>Responses are queued unencoded until the peer has read the previous ones. A peer is disconnected if its in-flight
- * calls exceed the memory limit ({@code InFlightCallLimiter}).
+ * <p>Memory is charged to the caller's account, or to its address before login and without security. An owner that exceeds its
+ * share with received data loses its largest connection ({@code InFlightCallLimiter}). Calls whose decoded requests do not fit
+ * are refused, and those that return a list wait for their owner's turn ({@code CallScheduler}). Responses are queued
+ * unencoded until the peer has read the previous ones ({@code ResponseQueue}).
  */
 @NullMarked
 package io.headrace.verticles.control;

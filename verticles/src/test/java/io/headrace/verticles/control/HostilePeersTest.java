@@ -16,6 +16,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.headrace.codecs.control.CreateScopeStatus;
+import io.headrace.codecs.control.ScaleRequest;
+import io.headrace.codecs.control.ScaleResponse;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.SegmentRanges;
 import io.vertx.core.Vertx;
@@ -30,6 +32,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
@@ -261,7 +264,7 @@ final class HostilePeersTest {
 
     @Test
     void evictsStalledPeerUnderMemoryPressure() throws IOException {
-        try (TestController small = new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 5, 300, 40_000))) {
+        try (TestController small = new TestController(vertx, new ControlOptions("127.0.0.1", 0, 2, 5, 300, 120_000))) {
             createScope(small, SCOPE);
             createStream(small, fixed(STREAM, 500));
             try (Socket socket = connect(small)) {
@@ -272,6 +275,20 @@ final class HostilePeersTest {
             }
         }
         awaitWarnings(1, "is not reading");
+    }
+
+    @Test
+    void rejectsRequestThatIsTooLargeWhenDecoded() {
+        ScaleRequest request = ScaleRequest.newBuilder()
+                .setStreamInfo(STREAM)
+                .addAllNewKeyRanges(Collections.nCopies(300_000, ScaleRequest.KeyRangeEntry.getDefaultInstance()))
+                .build();
+
+        TestController.CallResult<ScaleResponse> result =
+                controller.call("scale", request, ScaleResponse.getDefaultInstance());
+
+        assertThat(result.status()).isEqualTo(GrpcStatus.RESOURCE_EXHAUSTED);
+        assertThat(result.text()).contains("fewer");
     }
 
     /** A compressed message could expand by a factor of 1,000. */
