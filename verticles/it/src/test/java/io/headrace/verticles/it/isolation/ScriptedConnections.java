@@ -1,0 +1,129 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it.isolation;
+
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+
+/** Many connections that each send fixed bytes as fast as the server accepts them, and then stay open. The server may close them. */
+final class ScriptedConnections implements AutoCloseable {
+    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int SELECT_MILLIS = 20;
+
+    /** Decides only how much load precedes the check, not its outcome. */
+    private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final InetSocketAddress server;
+    private final Selector selector = Selector.open();
+    private final ByteBuffer discarded = ByteBuffer.allocateDirect(BUFFER_BYTES);
+    private int unfinished;
+    private long lastWriteNanos;
+    private volatile boolean isStopped;
+
+    ScriptedConnections(String address) throws IOException {
+        URI uri = URI.create("tcp://" + address);
+        server = new InetSocketAddress(uri.getHost(), uri.getPort());
+    }
+
+    /** Opens connections, each with the script for its index. */
+    void open(int count, boolean readsReplies, IntFunction<List<byte[]>> script) throws IOException {
+        for (int i = 0; i < count; i++) {
+            Queue<ByteBuffer> parts = new ArrayDeque<>();
+            script.apply(i).forEach(part -> parts.add(ByteBuffer.wrap(part)));
+            SocketChannel channel = SocketChannel.open();
+            channel.setOption(StandardSocketOptions.SO_SNDBUF, BUFFER_BYTES)
+                    .setOption(StandardSocketOptions.SO_RCVBUF, BUFFER_BYTES)
+                    .setOption(StandardSocketOptions.SO_LINGER, 0)
+                    .connect(server);
+            channel.configureBlocking(false)
+                    .register(
+                            selector,
+                            SelectionKey.OP_WRITE | (readsReplies ? SelectionKey.OP_READ : 0),
+                            new Script(parts));
+            unfinished++;
+        }
+    }
+
+    /** Sends until the scripts have ended or the server stops reading, and keeps sending while the other clients work. */
+    void assertOthersProgress(IsolationFixture fixture) throws Exception {
+        lastWriteNanos = System.nanoTime();
+        while (unfinished > 0 && System.nanoTime() - lastWriteNanos < QUIET_NANOS) {
+            transfer();
+        }
+        CompletableFuture<Void> load = CompletableFuture.runAsync(
+                () -> {
+                    while (!isStopped) {
+                        transfer();
+                    }
+                },
+                task -> new Thread(task, "load").start());
+        try {
+            fixture.assertOthersProgress();
+        } finally {
+            isStopped = true;
+            load.get(HANG_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (SelectionKey key : selector.keys()) {
+            key.channel().close();
+        }
+        selector.close();
+    }
+
+    private record Script(Queue<ByteBuffer> parts) {}
+
+    private void transfer() {
+        try {
+            selector.select(this::transfer, SELECT_MILLIS);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void transfer(SelectionKey key) {
+        SocketChannel channel = (SocketChannel) key.channel();
+        Queue<ByteBuffer> parts = ((Script) key.attachment()).parts;
+        boolean wasSending = !parts.isEmpty();
+        try {
+            if (key.isReadable() && channel.read(discarded.clear()) < 0) {
+                key.interestOpsAnd(~SelectionKey.OP_READ);
+            }
+            if (wasSending && key.isWritable()) {
+                write(channel, parts);
+            }
+        } catch (IOException closedByServer) {
+            parts.clear();
+            key.interestOps(0);
+        }
+        if (wasSending && parts.isEmpty()) {
+            key.interestOpsAnd(~SelectionKey.OP_WRITE);
+            unfinished--;
+        }
+    }
+
+    private void write(SocketChannel channel, Queue<ByteBuffer> parts) throws IOException {
+        ByteBuffer part = parts.element();
+        int written = channel.write(part.slice(part.position(), Math.min(part.remaining(), BUFFER_BYTES)));
+        lastWriteNanos = System.nanoTime();
+        if (!part.position(part.position() + written).hasRemaining()) {
+            parts.remove();
+        }
+    }
+}
