@@ -106,7 +106,7 @@ final class SegmentRequestHandlers {
                 MergeSegments.class,
                 (connection, merge) -> connection.lookUpFormat(
                         merge.target(),
-                        connection.frameBytes(),
+                        decodedBytes(connection, merge),
                         storesRecords -> merge(connection, merge, storesRecords)));
         dispatcher.registerRequest(
                 MergeSegmentsBatch.class, unlessRecords(SegmentRequestHandlers::mergeBatch, "commit a transaction"));
@@ -129,7 +129,7 @@ final class SegmentRequestHandlers {
     private static <R extends SegmentRequest> WireCommandDispatcher.Handler<R> unlessRecords(
             WireCommandDispatcher.Handler<R> handler, String remedy) {
         return (connection, request) ->
-                connection.lookUpFormat(request.segment(), connection.frameBytes(), storesRecords -> {
+                connection.lookUpFormat(request.segment(), decodedBytes(connection, request), storesRecords -> {
                     if (storesRecords) {
                         String problem = "a stream of records does not allow "
                                 + request.getClass().getSimpleName() + "; " + remedy + " instead";
@@ -138,6 +138,14 @@ final class SegmentRequestHandlers {
                         handler.execute(connection, request);
                     }
                 });
+    }
+
+    private static int decodedBytes(WireConnection connection, SegmentRequest request) {
+        if (request instanceof MergeSegments merge) {
+            return connection.decodedBytes(merge.attributeUpdates().size());
+        }
+        return connection.decodedBytes(
+                request instanceof MergeSegmentsBatch batch ? batch.sources().size() : 0);
     }
 
     private static void reject(WireConnection connection, AdminRequest request) {

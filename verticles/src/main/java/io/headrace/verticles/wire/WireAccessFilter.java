@@ -108,15 +108,12 @@ final class WireAccessFilter {
         } else if (!connection.flow().isIdentified()) {
             identify(request);
         }
-        return verdict == Verdict.ALLOWED && checkConnectionQuota(request) && checkConnectionLimit(request);
+        return verdict == Verdict.ALLOWED && checkConnectionQuota(request) && checkConnectionLimit();
     }
 
-    private boolean checkConnectionLimit(Request request) {
+    private boolean checkConnectionLimit() {
         if (!isAdmitted) {
-            isAdmitted = connection.admit(
-                    access == AccessService.OPEN
-                            ? BudgetOwner.ofAddress(origin().address())
-                            : BudgetOwner.ofAccount(token(request).bearer()));
+            isAdmitted = connection.admit(connection.flow().owner());
         }
         return isAdmitted;
     }

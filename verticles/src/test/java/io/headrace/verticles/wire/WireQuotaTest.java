@@ -4,6 +4,7 @@ package io.headrace.verticles.wire;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
@@ -12,11 +13,17 @@ import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
+import io.headrace.codecs.wire.TableRequest.ReadTable;
+import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.security.Level;
 import io.headrace.verticles.access.TestAccess;
+import io.netty.buffer.Unpooled;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,6 +62,39 @@ final class WireQuotaTest {
     private static void setUp(WireClient client, UUID writer, String token) {
         client.assertReply(
                 new SetupAppend(1, writer, SEGMENT, token), new AppendSetup(1, SEGMENT, writer, Long.MIN_VALUE));
+    }
+
+    @Test
+    void leavesCapacityToOtherAccountsWithoutQuota() {
+        UUID other = new UUID(3, 4);
+        String adminToken = access.token(TestAccess.ADMIN, "s", "t", Level.READ_UPDATE);
+        List<WireClient> clients = new ArrayList<>();
+        try (WireClient admin = store.connect()) {
+            setUp(admin, other, adminToken);
+            store.logs.holdAcks();
+            admin.append(other, 1, 1, EVENT, 1);
+            eventually(
+                    "the first append is submitted",
+                    () -> store.node.counters().appends.sum() == 1);
+            // Each read is charged 4 MiB until the log confirms it.
+            TableKey key = new TableKey(Unpooled.wrappedBuffer(new byte[1]), 0);
+            ReadTable read = new ReadTable(1, SEGMENT, token, Collections.nCopies(16, key));
+            while (clients.size() < 20) {
+                clients.add(store.connect().send(read));
+            }
+            eventually("the account is paused", () -> store.node.counters().pauses() >= 10);
+
+            admin.append(other, 2, 1, EVENT, 1);
+
+            eventually(
+                    "the second append is submitted",
+                    () -> store.node.counters().appends.sum() == 2);
+            assertThat(store.node.requestBytes().usageByOwner().get(BudgetOwner.ofAccount("user:anna")))
+                    .isBetween(28L << 20, 41L << 20);
+        } finally {
+            store.logs.releaseAcks();
+            clients.forEach(WireClient::close);
+        }
     }
 
     @Test
