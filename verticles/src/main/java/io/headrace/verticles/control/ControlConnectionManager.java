@@ -39,6 +39,7 @@ final class ControlConnectionManager {
     private final ConnectionLimiter limit;
     private final InFlightCallLimiter calls;
     private final CallScheduler scheduler;
+    private final ConnectionReadScheduler reads = new ConnectionReadScheduler();
     private final int idleSeconds;
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
 
@@ -59,12 +60,13 @@ final class ControlConnectionManager {
         limit.register(Channels.of(connection));
         Channels.setIdleTimeout(connection, idleSeconds);
         Channels.copyInput(connection);
-        Channels.limitReadBatch(connection);
+
         scheduler.register(Channels.of(connection));
         boolean isHttp2 = AuthorityHeaderRewriter.keepFirstEntry(connection);
         connection.exceptionHandler(cause -> logFailure(connection, isHttp2, cause));
         Http2ConnectionHandler http2 = Channels.of(connection).pipeline().get(Http2ConnectionHandler.class);
         if (http2 != null) {
+            reads.register(Channels.of(connection));
             calls.track(Channels.of(connection), http2, reason -> onCallLimitExceeded(connection, http2, reason));
         }
     }

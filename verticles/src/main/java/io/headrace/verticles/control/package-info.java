@@ -9,7 +9,8 @@
  * <p>Memory is charged to the caller's account, or to its address before login and without security. An owner that exceeds its
  * share with received data loses its largest connection ({@code InFlightCallLimiter}). Calls whose decoded requests do not fit
  * are refused, and those that return a list wait for their owner's turn ({@code CallScheduler}). Responses are queued
- * unencoded until the peer has read the previous ones ({@code ResponseQueue}).
+ * unencoded until the peer has read the previous ones ({@code ResponseQueue}). Owners also take turns at being read
+ * ({@code ConnectionReadScheduler}).
  */
 @NullMarked
 package io.headrace.verticles.control;
