@@ -59,7 +59,11 @@ public final class MemoryLimiter {
             this.share = budget.shareOf(owner);
         }
 
-        /** @throws ProblemException with status 429 if the growth exceeds the owner's share; the size is then unchanged */
+        /**
+         * Sets the size in bytes.
+         *
+         * @throws ProblemException with status 429 if the growth exceeds the owner's share; the size is then unchanged
+         */
         public void resize(long size) {
             if (size <= bytes) {
                 share.resize(bytes, size);
