@@ -4,6 +4,7 @@ package io.headrace.verticles.control;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.netty.channel.Channel;
 import io.vertx.core.Promise;
 import java.util.HashSet;
@@ -38,6 +39,11 @@ final class CallScheduler {
     /** Counts the unsent responses of a new connection. */
     void register(Channel connection) {
         unsent.register(connection);
+    }
+
+    void registerWith(OwnerMonitor owners) {
+        owners.register("controller requests", requests);
+        owners.register("controller responses", responses);
     }
 
     /** Returns a reservation that holds nothing yet. */

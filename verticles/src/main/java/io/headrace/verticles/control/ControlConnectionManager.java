@@ -3,6 +3,7 @@ package io.headrace.verticles.control;
 
 import io.headrace.platform.LogLimiter;
 import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -48,6 +49,10 @@ final class ControlConnectionManager {
         this.calls = new InFlightCallLimiter(options.callBytes());
         this.scheduler = scheduler;
         this.idleSeconds = options.idleSeconds();
+    }
+
+    void registerWith(OwnerMonitor owners) {
+        calls.registerWith(owners);
     }
 
     /** Returns the connection limiter of this listener. */

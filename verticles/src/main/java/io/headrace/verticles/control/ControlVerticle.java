@@ -146,6 +146,8 @@ public final class ControlVerticle extends VerticleBase {
     /** Makes the clients of this listener known to the node's monitor. */
     public void registerWith(OwnerMonitor owners) {
         owners.register(quotas);
+        scheduler.registerWith(owners);
+        connections.registerWith(owners);
     }
 
     public ControlCounters counters() {

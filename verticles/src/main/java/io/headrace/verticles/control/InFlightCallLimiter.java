@@ -4,6 +4,7 @@ package io.headrace.verticles.control;
 import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -39,6 +40,10 @@ final class InFlightCallLimiter {
     /** @param limit the total for all connections, in bytes */
     InFlightCallLimiter(long limit) {
         this.budget = new ByteBudget(limit);
+    }
+
+    void registerWith(OwnerMonitor owners) {
+        owners.register("open controller calls", budget);
     }
 
     /**

@@ -138,6 +138,7 @@ public final class WireNode {
         owners.register("segment store requests", requestBytes);
         owners.register("partly received segment store commands", partialFrames);
         owners.register("segment store replies", unsent);
+        owners.register("segment store writers and waiting reads", bindings);
     }
 
     public WireCounters counters() {
