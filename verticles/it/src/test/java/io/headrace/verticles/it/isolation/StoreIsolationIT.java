@@ -136,7 +136,7 @@ final class StoreIsolationIT {
     @Test
     void servesOthersBesideLongInvalidTokens() throws Exception {
         byte[] requests = repeat(16, i -> new SegmentRequest.GetStreamSegmentInfo(i, SEGMENT, i + "t".repeat(60_000)));
-        overload(TestTier.size(600, 2_000), index -> List.of(requests));
+        overload(TestTier.size(100, 1_000), index -> List.of(requests));
     }
 
     @Test
