@@ -11,6 +11,7 @@ import io.headrace.codecs.wire.AppendCommand;
 import io.headrace.codecs.wire.SegmentRequest;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
+import io.headrace.server.TestServer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -24,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,9 +60,62 @@ final class InvalidEventsTest extends CommandTest {
         assertThat(ok("damage clear " + stream).out()).doesNotContain(segment);
     }
 
-    /** A segment that is filled before its stream exists stands in for one that an earlier version wrote. */
     @Test
     void checksStreamOfRecordsByDefault() throws IOException {
+        String stream = createInvalidRecords();
+        assertThat(run("verify").out()).contains(stream + "/0.#epoch.0", "invalid event frame");
+        ok("damage skip " + stream);
+        ok("after\n", "write", stream);
+        assertThat(ok("read " + stream).out().lines()).containsExactly("after");
+    }
+
+    /** The valid stream is truncated between the passes, and is large enough to be staged in pieces that split events. */
+    @Test
+    @Tag("long")
+    void restoresInvalidEventsExactlyAndReportsThem() throws IOException {
+        String invalid = createInvalidRecords();
+        StreamName valid = new StreamName(scope, "valid");
+        ok("stream create " + valid + " --format records");
+        ok(("x".repeat(900_000) + "\n").repeat(10), "write", valid.toString());
+        String backup = data.resolve("backup").toUri().toString();
+        String takeBackup = "mirror --from " + server.controller() + " --to " + backup + " " + scope;
+        try (TestServer target = TestServer.in(data.resolve("target"));
+                HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            String restore = " --from " + backup + " --to " + target.controller() + " " + scope;
+            try {
+                ok(takeBackup);
+                ok("mirror" + restore);
+                truncate(
+                        client,
+                        valid,
+                        client.administration()
+                                        .tail(valid)
+                                        .blockingGet()
+                                        .offsets()
+                                        .get(0L)
+                                / 10);
+                ok(takeBackup);
+                ok("mirror release" + restore);
+            } finally {
+                // The other tests expect no unskipped damage on the shared server.
+                run("verify");
+                ok("damage skip " + invalid);
+            }
+
+            environment.put("HEADRACE_CONTROLLER", target.controller().getAuthority());
+            environment.put("HEADRACE_HTTP", target.http().getAuthority());
+            assertThat(run("verify").out())
+                    .contains(invalid + "/0.#epoch.0", "invalid event frame")
+                    .doesNotContain(valid.toString());
+            ok("damage skip " + invalid);
+            ok("after\n", "write", invalid);
+            assertThat(ok("read " + invalid).out().lines()).containsExactly("after");
+            assertThat(ok("read " + valid).out().lines().count()).isEqualTo(9);
+        }
+    }
+
+    /** A segment that is filled before its stream exists stands in for one that an earlier version wrote. */
+    private String createInvalidRecords() throws IOException {
         String stream = scope + "/t";
         String segment = stream + "/0.#epoch.0";
         UUID writer = UUID.randomUUID();
@@ -80,10 +135,7 @@ final class InvalidEventsTest extends CommandTest {
         ok("scope create " + scope);
         ok("stream create " + stream + " --format records");
 
-        assertThat(run("verify").out()).contains(segment, "invalid event frame");
-        ok("damage skip " + stream);
-        ok("after\n", "write", stream);
-        assertThat(ok("read " + stream).out().lines()).containsExactly("after");
+        return stream;
     }
 
     @Test

@@ -193,6 +193,9 @@ public final class Authorizer {
         if (operation.rule() == AccessRule.CLUSTER) {
             return token.checkCluster(nowMillis);
         }
+        if (operation.rule() == AccessRule.UPDATE_ROOT && !token.mayUpdateRoot()) {
+            return Verdict.DENIED;
+        }
         Verdict verdict = token.check(segment, tokenLevel(operation), nowMillis);
         return verdict == Verdict.DENIED && operation.rule() == AccessRule.READ_OR_APPEND
                 ? token.check(segment, Level.APPEND, nowMillis)
@@ -203,7 +206,7 @@ public final class Authorizer {
         return switch (operation.rule()) {
             case READ, READ_OR_APPEND -> Level.READ;
             case APPEND -> Level.APPEND;
-            case UPDATE, CLUSTER -> Level.READ_UPDATE;
+            case UPDATE, UPDATE_ROOT, CLUSTER -> Level.READ_UPDATE;
             default -> throw new IllegalArgumentException("a delegation token cannot authorize " + operation);
         };
     }

@@ -2,6 +2,7 @@
 package io.headrace.security;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -11,7 +12,8 @@ public final class StoreToken {
     static final StoreToken ALLOW_ALL = new StoreToken(
             List.of(new Entry(Entry.ALL, Level.READ_UPDATE, () -> Level.READ_UPDATE)),
             Long.MAX_VALUE,
-            AccessService.UNRESTRICTED.id());
+            AccessService.UNRESTRICTED.id(),
+            () -> true);
 
     /** The result of an authorization check. */
     public enum Verdict {
@@ -45,23 +47,32 @@ public final class StoreToken {
     private final Verdict defaultVerdict;
     private final String problem;
     private final String bearer;
+    private final BooleanSupplier mayUpdateRoot;
 
     /**
      * Creates a valid token.
      *
      * @param expiresMillis the expiry time in epoch milliseconds, or {@link Long#MAX_VALUE} for no expiry
      * @param bearer see {@link #bearer()}
+     * @param mayUpdateRoot supplies whether the bearer is currently an administrator
      */
-    StoreToken(List<Entry> entries, long expiresMillis, String bearer) {
-        this(entries, expiresMillis, Verdict.DENIED, "", bearer);
+    StoreToken(List<Entry> entries, long expiresMillis, String bearer, BooleanSupplier mayUpdateRoot) {
+        this(entries, expiresMillis, Verdict.DENIED, "", bearer, mayUpdateRoot);
     }
 
-    private StoreToken(List<Entry> entries, long expiresMillis, Verdict defaultVerdict, String problem, String bearer) {
+    private StoreToken(
+            List<Entry> entries,
+            long expiresMillis,
+            Verdict defaultVerdict,
+            String problem,
+            String bearer,
+            BooleanSupplier mayUpdateRoot) {
         this.entries = List.copyOf(entries);
         this.expiresMillis = expiresMillis;
         this.defaultVerdict = defaultVerdict;
         this.problem = problem;
         this.bearer = bearer;
+        this.mayUpdateRoot = mayUpdateRoot;
     }
 
     /** Creates a token that grants no access. */
@@ -71,12 +82,17 @@ public final class StoreToken {
                 Long.MAX_VALUE,
                 cause.isRenewable() ? Verdict.RENEW : Verdict.DENIED,
                 String.valueOf(cause.getMessage()),
-                AccessService.ANONYMOUS.id());
+                AccessService.ANONYMOUS.id(),
+                () -> false);
     }
 
     /** Returns the {@link Principal#id} of the principal that the token was issued to. */
     public String bearer() {
         return bearer;
+    }
+
+    boolean mayUpdateRoot() {
+        return mayUpdateRoot.getAsBoolean();
     }
 
     /** Returns the reason why the token is invalid, or an empty string if it is valid. */

@@ -174,7 +174,8 @@ final class StoreTokenManager {
         return new StoreToken(
                 entries,
                 expires == null ? Long.MAX_VALUE : expires.toInstant().toEpochMilli() + LEEWAY_MILLIS,
-                bearer == null ? AccessService.ANONYMOUS.id() : bearer.id());
+                bearer == null ? AccessService.ANONYMOUS.id() : bearer.id(),
+                () -> bearer != null && Permission.update(Resource.ROOT).isGrantedTo(bearer));
     }
 
     /** Tokens from other issuers that share the signing key have no bearer claim, so they keep their original level. */

@@ -16,10 +16,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Keeps a stream of records from being truncated inside an event, after which readers would take part of a value for a
- * header. Truncation is also the remedy for damaged data and full storage, so it proceeds if the events cannot be read in
- * time. The steps run one at a time, on any thread.
+ * header. A producer chooses those bytes, and could make them enclose the events of others, so an unchecked cut is refused.
+ *
+ * <p>Truncation remains the remedy for lost data: the walk passes over damage, and reads nothing for a cut at the tail or
+ * at an indexed time. The steps run one at a time, on any thread.
  */
 final class TruncationCutCheck implements ReplyTo<Object> {
+    /** Applies to each step, because the number of steps grows with the stream. */
     private static final long TIMEOUT_MILLIS = 5_000;
 
     private final Vertx vertx;
@@ -51,7 +54,7 @@ final class TruncationCutCheck implements ReplyTo<Object> {
     }
 
     void start() {
-        timer = vertx.setTimer(TIMEOUT_MILLIS, id -> truncate());
+        restartTimer();
         streams.submit(command.scope(), new StreamCommand.GetStreamConfiguration(command.stream()), this);
     }
 
@@ -66,14 +69,27 @@ final class TruncationCutCheck implements ReplyTo<Object> {
                 case FINISHED, INVALID_EVENT -> checkNextSegment();
                 case INSIDE_EVENT -> reject(step.cursor().offset());
             }
-        } else {
+        } else if (reply instanceof SegmentReply.NoSuchSegment) {
+            checkNextSegment();
+        } else if (reply instanceof StreamReply.Configuration
+                || (reply instanceof StreamReply.Failed failed && failed.code() == StreamReply.Code.NOT_FOUND)) {
             truncate();
+        } else {
+            lost(reply instanceof StreamReply.Failed failure ? failure.message() : reply.toString());
         }
     }
 
     @Override
     public void lost(String reason) {
-        truncate();
+        if (tryFinish()) {
+            replyTo.lost("cannot check that the cut of stream " + command.stream() + " lies between events: " + reason
+                    + "; retry, or truncate at a time or at the tail, which reads no events");
+        }
+    }
+
+    private void restartTimer() {
+        vertx.cancelTimer(timer);
+        timer = vertx.setTimer(TIMEOUT_MILLIS, id -> lost("no response within " + TIMEOUT_MILLIS + " ms"));
     }
 
     private void checkNextSegment() {
@@ -90,6 +106,7 @@ final class TruncationCutCheck implements ReplyTo<Object> {
 
     private void walk(EventCursor from) {
         if (!isDone.get()) {
+            restartTimer();
             segments.submit(segment, new SegmentCommand.WalkEvents(segment, from, offset), this);
         }
     }

@@ -35,6 +35,7 @@ import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.verticles.wire.StreamFormatLookup.Format;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -106,8 +107,9 @@ final class SegmentRequestHandlers {
                 MergeSegments.class,
                 (connection, merge) -> connection.lookUpFormat(
                         merge.target(),
+                        connection.accessFilter().token(merge),
                         decodedBytes(connection, merge),
-                        storesRecords -> merge(connection, merge, storesRecords)));
+                        format -> merge(connection, merge, format)));
         dispatcher.registerRequest(
                 MergeSegmentsBatch.class, unlessRecords(SegmentRequestHandlers::mergeBatch, "commit a transaction"));
         dispatcher.registerRequest(AdminRequest.FlushToStorage.class, SegmentRequestHandlers::reject);
@@ -128,9 +130,12 @@ final class SegmentRequestHandlers {
     /** Keeps a request that is unaware of event boundaries away from streams of records. */
     private static <R extends SegmentRequest> WireCommandDispatcher.Handler<R> unlessRecords(
             WireCommandDispatcher.Handler<R> handler, String remedy) {
-        return (connection, request) ->
-                connection.lookUpFormat(request.segment(), decodedBytes(connection, request), storesRecords -> {
-                    if (storesRecords) {
+        return (connection, request) -> connection.lookUpFormat(
+                request.segment(),
+                connection.accessFilter().token(request),
+                decodedBytes(connection, request),
+                format -> {
+                    if (format != Format.VALUES) {
                         String problem = "a stream of records does not allow "
                                 + request.getClass().getSimpleName() + "; " + remedy + " instead";
                         connection.send(RejectionNotice.toReply(request.requestId(), request.segment(), problem));
@@ -170,7 +175,7 @@ final class SegmentRequestHandlers {
     }
 
     /** Merges one segment into another. Error replies name the source, even if the target is missing or sealed. */
-    private static void merge(WireConnection connection, MergeSegments merge, boolean storesRecords) {
+    private static void merge(WireConnection connection, MergeSegments merge, Format format) {
         long id = merge.requestId();
         String target = merge.target();
         String source = merge.source();
@@ -184,9 +189,11 @@ final class SegmentRequestHandlers {
                 .toList();
         SegmentCommand.Merge command = new SegmentCommand.Merge(target, source, conditions);
         boolean mayUpdate = connection.accessFilter().mayUpdate(merge);
-        boolean checksEvents = storesRecords || !mayUpdate;
+        boolean checksEvents = format == Format.RECORDS || !mayUpdate;
         connection.submit(
-                checksEvents ? new InternalSegmentCommand.MergeEvents(command, mayUpdate || !storesRecords) : command,
+                checksEvents
+                        ? new InternalSegmentCommand.MergeEvents(command, mayUpdate || format == Format.VALUES)
+                        : command,
                 new PendingRequest(connection, id, source, -1, connection.decodedBytes(conditions.size()), reply -> {
                     if (reply instanceof SegmentReply.AttributeUpdated) {
                         return attributeUpdated(id, reply);

@@ -15,39 +15,54 @@ import org.jspecify.annotations.Nullable;
  * keeps its commands in order. If the partition does not respond, the connection is closed and the client retries.
  */
 final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamReply> {
+    /** What a stream stores, as far as it matters for the sender of a command. */
+    enum Format {
+        VALUES,
+        RECORDS,
+        /** Records that the sender mirrors. It must preserve offsets, so it also copies invalid events. Ends with the release. */
+        MIRRORED_RECORDS
+    }
+
     private final WireConnection connection;
     private final int heldBytes;
-    private final Consumer<Boolean> handler;
+    private final Consumer<Format> handler;
+    private @Nullable Runnable mirrorQuery;
     private @Nullable StreamReply reply;
     private String lostReason = "";
 
     /**
      * @param heldBytes the size of the command that waits
-     * @param handler receives whether the stream stores records, on the connection's event loop
+     * @param handler receives the format, on the connection's event loop
      */
-    StreamFormatLookup(WireConnection connection, int heldBytes, Consumer<Boolean> handler) {
+    StreamFormatLookup(WireConnection connection, int heldBytes, Consumer<Format> handler) {
         this.connection = connection;
         this.heldBytes = heldBytes;
         this.handler = handler;
     }
 
-    void start(WireNode node, String segment) {
+    void start(WireNode node, String segment, boolean mayMirror) {
         SegmentName name = SegmentName.parse(segment).orElse(null);
         if (name == null) {
-            handler.accept(false);
+            handler.accept(Format.VALUES);
             return;
         }
         connection.flow().onRequestSubmitted(heldBytes);
         connection.flow().setAwaitingFormat(true);
-        node.streams()
-                .submit(
-                        name.scope(),
-                        new StreamCommand.GetStreamConfiguration(new StreamName(name.scope(), name.stream())),
-                        this);
+        StreamName stream = new StreamName(name.scope(), name.stream());
+        if (mayMirror) {
+            mirrorQuery = () -> node.streams().submit(name.scope(), new StreamCommand.GetMirror(stream), this);
+        }
+        node.streams().submit(name.scope(), new StreamCommand.GetStreamConfiguration(stream), this);
     }
 
     @Override
     public void reply(StreamReply result) {
+        if (mirrorQuery != null
+                && result instanceof StreamReply.Configuration found
+                && found.configuration().storesRecords()) {
+            mirrorQuery.run();
+            return;
+        }
         reply = result;
         connection.enqueueReply(this);
     }
@@ -62,9 +77,11 @@ final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamRepl
     void deliver() {
         connection.flow().onRequestCompleted(heldBytes);
         if (reply instanceof StreamReply.Configuration found) {
-            handler.accept(found.configuration().storesRecords());
+            handler.accept(found.configuration().storesRecords() ? Format.RECORDS : Format.VALUES);
+        } else if (reply instanceof StreamReply.Mirror found) {
+            handler.accept(found.mirror() == null ? Format.RECORDS : Format.MIRRORED_RECORDS);
         } else if (reply instanceof StreamReply.Failed failed && failed.code() == StreamReply.Code.NOT_FOUND) {
-            handler.accept(false);
+            handler.accept(Format.VALUES);
         } else {
             connection.fail("cannot look up the format of a stream: " + (reply == null ? lostReason : reply));
         }

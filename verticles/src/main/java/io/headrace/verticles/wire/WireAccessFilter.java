@@ -177,6 +177,11 @@ final class WireAccessFilter {
         return Authorizer.isAllowed(token(request), Operation.WRITE_STREAM, request.segment(), connection.nowMillis());
     }
 
+    /** Mirror IDs can be guessed, so a writer ID does not prove that its sender is a mirror. */
+    boolean mayMirror(StoreToken token, String segment) {
+        return Authorizer.isAllowed(token, Operation.MIRROR_STREAM, segment, connection.nowMillis());
+    }
+
     private Origin origin() {
         return new Origin(Origin.STORE, String.valueOf(connection.peer().hostAddress()));
     }

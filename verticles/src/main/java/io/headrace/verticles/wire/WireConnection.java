@@ -13,10 +13,12 @@ import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.codecs.wire.WireFormatException;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
+import io.headrace.security.StoreToken;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
+import io.headrace.verticles.wire.StreamFormatLookup.Format;
 import io.headrace.verticles.wire.WireReplyQueue.QueuedReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -254,8 +256,9 @@ final class WireConnection {
     }
 
     /** Continues the current command once it is known whether the segment's stream stores records. */
-    void lookUpFormat(String segment, int heldBytes, Consumer<Boolean> handler) {
-        new StreamFormatLookup(this, heldBytes, handler.andThen(storesRecords -> batcher.flush())).start(node, segment);
+    void lookUpFormat(String segment, StoreToken token, int heldBytes, Consumer<Format> handler) {
+        new StreamFormatLookup(this, heldBytes, handler.andThen(format -> batcher.flush()))
+                .start(node, segment, accessFilter().mayMirror(token, segment));
     }
 
     boolean mayRenewSessions() {

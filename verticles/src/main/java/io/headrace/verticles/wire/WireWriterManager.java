@@ -5,6 +5,7 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AppendCommand;
 import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendStream;
+import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.EventScanner;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.FrameHeader;
@@ -14,6 +15,7 @@ import io.headrace.codecs.wire.WireDecoder;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.verticles.host.HostedPartition;
+import io.headrace.verticles.wire.StreamFormatLookup.Format;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -33,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WireWriterManager {
     private static final long RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The largest event of a writer without update permission. Every reader with default settings must accept this size. */
+    private static final int MAX_RESTRICTED_EVENT_MIB = 16;
 
     private final WireConnection connection;
     private final WireNode node;
@@ -205,11 +210,31 @@ final class WireWriterManager {
         } else if (writer.isRejected()) {
             buffers.release();
             writer.reject(append.requestId(), "an earlier append of this writer was rejected; create a new writer");
+        } else if (!writer.mayUpdate() && writer.isStaging() && append.expectedOffset() == AppendStream.UNCONDITIONAL) {
+            reject(
+                    writer,
+                    append,
+                    "an unconditional append to a transient segment requires READ_UPDATE; state the expected offset");
+        } else if (!writer.mayUpdate() && exceedsRestrictedSize(writer, append)) {
+            reject(
+                    writer,
+                    append,
+                    "an event or batch of more than " + MAX_RESTRICTED_EVENT_MIB
+                            + " MiB requires READ_UPDATE; split it");
         } else if (writer.isStaging() || (writer.mayUpdate() && writer.storesValues())) {
             submit(writer, append, writer.mayUpdate() ? append.eventCount() : 1);
         } else {
             checkEvents(writer, append);
         }
+    }
+
+    /** The partition enforces the expected offset, so this bounds a transient segment however many writers fill it. */
+    private static boolean exceedsRestrictedSize(WireWriterSession writer, AppendStream.Append append) {
+        long stagedBytes = writer.isStaging() ? append.expectedOffset() : 0;
+        return stagedBytes
+                > (MAX_RESTRICTED_EVENT_MIB << 20)
+                        + EventFrames.HEADER_BYTES
+                        - append.data().readableBytes();
     }
 
     /** Looks up the stream's format only if the decision depends on it, so that event writers never wait for it. */
@@ -226,11 +251,16 @@ final class WireWriterManager {
             reject(writer, append, problem);
         } else {
             connection.lookUpFormat(
-                    writer.segment(), Math.max(append.data().readableBytes(), buffers.bytes()), storesRecords -> {
-                        if (storesRecords) {
+                    writer.segment(),
+                    writer.token(),
+                    Math.max(append.data().readableBytes(), buffers.bytes()),
+                    format -> {
+                        if (format == Format.VALUES) {
+                            writer.markStoresValues();
+                        }
+                        if (format == Format.RECORDS) {
                             reject(writer, append, problem);
                         } else {
-                            writer.markStoresValues();
                             submit(writer, append, count);
                         }
                     });

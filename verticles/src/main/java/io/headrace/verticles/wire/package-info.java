@@ -32,6 +32,8 @@
  * stream's format, so {@code StreamFormatLookup} asks for it when a decision depends on it: once per setup of a byte
  * stream writer, and for each merge and truncation. A large event is staged in pieces, possibly over several connections.
  * Only the partition knows which were stored, so it scans transient segments, and the listener states the rule in the merge.
+ * Without update permission, an append or transient segment is limited to a size that all readers accept. An administrator
+ * who writes to a mirrored stream is exempt from the checks.
  *
  * <p>A writer setup for a mirrored segment receives no reply until the segment is released; {@code WireWriterManager} retries the
  * setup internally. The Pravega client waits for the reply as long as the connection is open. If the setup were

@@ -3,6 +3,7 @@ package io.headrace.client.internal.write;
 
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.SealedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.ClientErrors;
@@ -223,7 +224,9 @@ final class LargeEventAppender {
 
         @Override
         public void onFailed(HeadraceException cause) {
-            filled.tryFail(cause);
+            if (filled.tryFail(cause) && cause instanceof RejectedException) {
+                delete(segment);
+            }
         }
     }
 }

@@ -19,6 +19,11 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.control.DelegationToken;
+import io.headrace.codecs.control.MirrorBegin;
+import io.headrace.codecs.control.MirrorEpoch;
+import io.headrace.codecs.control.MirrorStep;
+import io.headrace.codecs.control.SegmentRange;
+import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.record.RecordTrailer;
@@ -90,6 +95,8 @@ final class WholeEventsTest {
         AccountFile accounts = new AccountFile(file, 1);
         accounts.add("admin", "admin");
         accounts.grant("admin", "prn::*", Level.READ_UPDATE);
+        accounts.add("editor", "editor");
+        accounts.grant("editor", "prn::/scope:s/*", Level.READ_UPDATE);
         accounts.add("sensor", "sensor");
         accounts.grant("sensor", "prn::*", Level.APPEND);
         server = TestServer.with(directory.resolve("data"), Map.of("security", "proxy", "accounts", file.toString()));
@@ -238,6 +245,80 @@ final class WholeEventsTest {
         assertThat(readAll(stream)).hasSize(2);
     }
 
+    @Test
+    void limitsEventSizeWithoutUpdatePermission() throws Exception {
+        int limit = 16 << 20;
+        StreamName stream = create(StreamFormat.VALUES);
+        try (HeadraceClient sensor = connect("sensor")) {
+            assertThatThrownBy(() -> sensor.writer(stream, Serializers.bytes())
+                            .write(new byte[limit + 1])
+                            .blockingGet())
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("16 MiB");
+            sensor.writer(stream, Serializers.bytes()).write(new byte[limit]).blockingGet();
+        }
+        String token = token("sensor", stream);
+        try (RawConnection connection = new RawConnection()) {
+            UUID writer = connection.setUp(segment(stream), token);
+            ByteBuf data = Unpooled.wrappedBuffer(event(new byte[limit + 1]));
+            ByteBuf block = RawConnection.encode(new WireCommand.PartialEvent(data.readSlice(limit / 2)));
+            assertRejected(connection.call(
+                    new AppendCommand.AppendBlock(writer, block),
+                    new AppendCommand.AppendBlockEnd(writer, 0, data, 1, 1, 1)));
+
+            String staging = connection.createTransient(segment(stream), token);
+            assertRejected(connection.call(append(connection.setUp(staging, token), 1, new byte[1])));
+        }
+        admin.writer(stream, Serializers.bytes()).write(new byte[limit + 1]).blockingGet();
+        assertThat(readAll(stream)).extracting(ByteBuffer::remaining).containsExactly(limit, limit + 1);
+    }
+
+    @Test
+    void acceptsPartialEventsOnlyFromAdministratorWhileMirrored() throws Exception {
+        UUID mirror = UUID.randomUUID();
+        StreamName stream = new StreamName("s", "mirrored");
+        String segment = segment(stream);
+        StreamConfig records = StreamConfig.parseFrom(callController(
+                "admin",
+                "getStreamConfiguration",
+                info(create(StreamFormat.RECORDS)).toByteArray()));
+        MirrorStep.Builder step =
+                MirrorStep.newBuilder().setStreamInfo(info(stream)).setMirror(mirror.toString());
+        step.setBegin(MirrorBegin.newBuilder()
+                .setConfiguration(records.toBuilder().setStreamInfo(info(stream)))
+                .addHistory(MirrorEpoch.newBuilder()
+                        .addSegments(SegmentRange.newBuilder().setMaxKey(1))));
+        callController("admin", "mirrorStream", step.build().toByteArray());
+        var claim = List.of(new SegmentRequest.AttributeUpdate(mirror, 1, 1, 0));
+        try (RawConnection connection = new RawConnection()) {
+            // The two halves of an empty event.
+            byte[] half = new byte[EventFrames.HEADER_BYTES / 2];
+            for (String user : List.of("sensor", "editor", "admin")) {
+                String token = token(user, stream);
+                String staging = connection.createTransient(segment, token);
+                connection.call(new AppendCommand.ConditionalBlockEnd(
+                        connection.setUp(staging, token), 1, 0, Unpooled.wrappedBuffer(half), 1));
+                WireCommand merged =
+                        connection.call(new SegmentRequest.MergeSegments(1, segment, staging, token, claim));
+                connection.call(new AppendCommand.SetupAppend(1, mirror, segment, token));
+                WireCommand appended = connection.call(append(mirror, 2, half));
+                if (user.equals("admin")) {
+                    assertThat(merged).isInstanceOf(SegmentReply.SegmentsMerged.class);
+                    assertThat(appended).isInstanceOf(AppendReply.DataAppended.class);
+                } else {
+                    assertRejected(merged);
+                    assertRejected(appended);
+                }
+            }
+            callController(
+                    "admin",
+                    "mirrorStream",
+                    step.setRelease(step.getRelease()).build().toByteArray());
+            assertRejected(connection.call(append(mirror, 3, half)));
+        }
+        assertThat(readAll(stream)).containsExactly(ByteBuffer.allocate(0));
+    }
+
     private static byte[] randomAppend(Random random) {
         ByteBuf out = Unpooled.buffer();
         int last = 0;
@@ -345,24 +426,33 @@ final class WholeEventsTest {
     }
 
     private String token(String user, StreamName stream) throws IOException {
-        byte[] info = StreamInfo.newBuilder()
+        return DelegationToken.parseFrom(
+                        callController(user, "getDelegationToken", info(stream).toByteArray()))
+                .getDelegationToken();
+    }
+
+    private static StreamInfo info(StreamName stream) {
+        return StreamInfo.newBuilder()
                 .setScope(stream.scope())
                 .setStream(stream.name())
                 .setAccessOperation(StreamInfo.AccessOperation.READ_WRITE)
-                .build()
-                .toByteArray();
+                .build();
+    }
+
+    private byte[] callController(String user, String method, byte[] message) {
         Buffer response = grpc.request(
                         HttpMethod.POST,
                         server.controller().getPort(),
                         server.controller().getHost(),
-                        "/io.pravega.controller.stream.api.grpc.v1.ControllerService/getDelegationToken")
+                        "/io.pravega.controller.stream.api.grpc.v1.ControllerService/" + method)
                 .compose(request -> request.putHeader("content-type", "application/grpc")
                         .putHeader("authorization", login(user))
-                        .send(Buffer.buffer(new byte[1]).appendInt(info.length).appendBytes(info))
+                        .send(Buffer.buffer(new byte[1])
+                                .appendInt(message.length)
+                                .appendBytes(message))
                         .compose(HttpClientResponse::body))
                 .await();
-        return DelegationToken.parseFrom(response.getBytes(1 + Integer.BYTES, response.length()))
-                .getDelegationToken();
+        return response.getBytes(1 + Integer.BYTES, response.length());
     }
 
     /** A blocking connection to the segment store. */
