@@ -271,7 +271,9 @@ final class WireAccessFilter {
             return isUnguessable(setup.writerId());
         }
         if (request instanceof MergeSegments merge) {
+            // A token also covers the table of the same name, where its bearer may be able to stage events of any size.
             return SegmentName.isTransientSegment(merge.source())
+                    && merge.source().startsWith(merge.target())
                     && merge.attributeUpdates().stream().allMatch(update -> isUnguessable(update.attributeId()));
         }
         return request instanceof SegmentRequest.CreateTransientSegment

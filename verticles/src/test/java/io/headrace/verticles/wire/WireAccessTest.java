@@ -20,6 +20,7 @@ import io.headrace.codecs.wire.TableRequest;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.Level;
+import io.headrace.security.Operation;
 import io.headrace.verticles.access.TestAccess;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Vertx;
@@ -99,6 +100,14 @@ final class WireAccessTest {
         return type.isSealed()
                 ? Arrays.stream(type.getPermittedSubclasses()).flatMap(WireAccessTest::concreteTypes)
                 : Stream.of(type);
+    }
+
+    @Test
+    void requiresUpdateToMergeWhatWasStagedForAnotherSegment() {
+        UUID id = UUID.randomUUID();
+        String source = SegmentName.transientSegment("other/stream/0.#epoch.0", id, id);
+        assertThat(WireAccessFilter.operationOf(new SegmentRequest.MergeSegments(1, SEGMENT, source, "", List.of())))
+                .isEqualTo(Operation.WRITE_STREAM);
     }
 
     @Test
