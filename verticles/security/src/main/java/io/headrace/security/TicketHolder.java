@@ -54,7 +54,8 @@ public final class TicketHolder implements Principal {
     /** The holder of a ticket without a subject is identified by its address, so that it cannot use the issuer's own share. */
     @Override
     public BudgetOwner owner(String address) {
-        return new BudgetOwner(id(), subject.isEmpty() ? address : subject);
+        return new BudgetOwner(
+                id(), subject.isEmpty() ? BudgetOwner.ofAddress(address).subject() : subject);
     }
 
     @Override

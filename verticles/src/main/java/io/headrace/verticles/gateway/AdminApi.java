@@ -108,6 +108,7 @@ public final class AdminApi {
 
     private static void respond(RoutingContext context, ApiResponse response) {
         if (context.response().ended() || context.response().closed()) {
+            RequestAdmission.endTurn(context);
             return;
         }
         if (response.status == 204) {
@@ -119,6 +120,7 @@ public final class AdminApi {
 
     private static void handleFailure(RoutingContext context) {
         if (context.response().ended() || context.response().closed()) {
+            RequestAdmission.endTurn(context);
             return;
         }
         if (context.failure() instanceof ProblemException problem) {

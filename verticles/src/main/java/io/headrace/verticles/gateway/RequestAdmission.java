@@ -14,30 +14,24 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
-import java.util.Map;
 
 /**
- * Charges every HTTP request to its owner: the memory of its headers and early body, and a turn before its handler
+ * Charges every HTTP request to its owner: the memory of its early body, and a turn before its handler
  * runs. Health probes need neither. Confined to the event loop of one gateway instance.
  */
 public final class RequestAdmission {
 
     private static final String TURN = RequestAdmission.class.getName();
 
-    private static final int ORDINARY_HEAD_BYTES = 4 << 10;
-
-    /** The approximate size of the objects of one header. */
-    private static final int HEADER_BYTES = 128;
-
     /** The part of a body that can arrive before a handler has reserved capacity for it: one socket read. */
     private static final int EARLY_BODY_BYTES = 64 << 10;
 
-    private static final int DATA_TURNS = 128;
-    private static final long DATA_TURN_MILLIS = 250;
+    private static final int DATA_TURNS = 64;
+    private static final long DATA_STALL_MILLIS = 500;
 
     // Listings and reports can visit thousands of segments or names.
     private static final int METADATA_TURNS = 32;
-    private static final long METADATA_TURN_MILLIS = 2_000;
+    private static final long METADATA_STALL_MILLIS = 2_000;
 
     private final MemoryLimiter input;
     private final TurnLimiter dataTurns;
@@ -45,8 +39,8 @@ public final class RequestAdmission {
 
     RequestAdmission(Vertx vertx, MemoryLimiter input) {
         this.input = input;
-        this.dataTurns = new TurnLimiter(vertx, DATA_TURNS, DATA_TURN_MILLIS);
-        this.metadataTurns = new TurnLimiter(vertx, METADATA_TURNS, METADATA_TURN_MILLIS);
+        this.dataTurns = new TurnLimiter(vertx, DATA_TURNS, DATA_STALL_MILLIS);
+        this.metadataTurns = new TurnLimiter(vertx, METADATA_TURNS, METADATA_STALL_MILLIS);
     }
 
     /** Returns the node's limiter for requests and WebSocket messages that have been received but not handled. */
@@ -54,9 +48,9 @@ public final class RequestAdmission {
         return input;
     }
 
-    /** Returns the turns of requests for events and table entries, which WebSocket requests share. */
-    public TurnLimiter dataTurns() {
-        return dataTurns;
+    /** Returns the turns of requests for events and table entries, or those of all other requests. */
+    public TurnLimiter turns(boolean isData) {
+        return isData ? dataTurns : metadataTurns;
     }
 
     /** Charges a request whose principal is known. Returns false after rejecting it. */
@@ -67,7 +61,7 @@ public final class RequestAdmission {
         ConnectionOwner.set(connection, owner);
 
         try {
-            long bytes = headBytes(request) + earlyBodyBytes(request);
+            long bytes = earlyBodyBytes(request);
             if (bytes > 0) {
                 releaseAtEnd(context, connection, input.reserve(owner, bytes));
             }
@@ -79,7 +73,7 @@ public final class RequestAdmission {
         }
     }
 
-    /** An upgraded request never ends, but its connection keeps the headers. */
+    /** An upgraded request never ends, but its connection does. */
     private static void releaseAtEnd(RoutingContext context, Channel connection, MemoryLimiter.Reservation memory) {
         ChannelFutureListener release = closed -> memory.release();
         var unused = connection.closeFuture().addListener(release);
@@ -91,15 +85,6 @@ public final class RequestAdmission {
 
     private static boolean isProbe(String path) {
         return path.startsWith("/health") || path.startsWith("/v1/health");
-    }
-
-    /** The connection limit covers a request of ordinary size, so that an owner can use all connections for subscribers. */
-    private static long headBytes(HttpServerRequest request) {
-        long bytes = 2L * request.uri().length();
-        for (Map.Entry<String, String> header : request.headers()) {
-            bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
-        }
-        return Math.max(0, bytes - ORDINARY_HEAD_BYTES);
     }
 
     private static long earlyBodyBytes(HttpServerRequest request) {
@@ -116,8 +101,8 @@ public final class RequestAdmission {
             context.next();
             return;
         }
-        Future<Runnable> turn = (isData ? dataTurns : metadataTurns)
-                .acquire(Channels.of(context.request().connection()));
+        Future<Runnable> turn =
+                turns(isData).acquire(Channels.of(context.request().connection()));
         continueAfter(context, turn.andThen(begun -> {
             context.put(TURN, begun.result());
             if (isAbandoned(context)) {

@@ -2,35 +2,36 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Limits the requests that are being started at once, so that one owner cannot fill the queues of the controller and the
- * partitions. A turn also ends after a time, because requests for unavailable data must not block their owner's others.
+ * partitions. If none of an owner's requests completes for some time, its turns end anyway, because requests for unavailable
+ * data must not block its others. A timeout for each turn would also admit more work when the node is merely overloaded.
  * Confined to one event loop.
  */
 public final class TurnLimiter {
 
     private final Vertx vertx;
     private final ByteBudget turns;
-    private final long turnMillis;
-
-    /** The running turns by timer ID. */
-    private final Map<Long, ByteBudget> running = new HashMap<>();
-
+    private final long stallMillis;
+    private final Map<BudgetOwner, RunningTurns> running = new HashMap<>();
     private boolean isClosed;
 
     /** @param limit the number of concurrent turns, of which one owner gets half */
-    TurnLimiter(Vertx vertx, int limit, long turnMillis) {
+    TurnLimiter(Vertx vertx, int limit, long stallMillis) {
         this.vertx = vertx;
         this.turns = new ByteBudget(limit);
-        this.turnMillis = turnMillis;
+        this.stallMillis = stallMillis;
     }
 
     /**
@@ -39,31 +40,59 @@ public final class TurnLimiter {
      * @return an idempotent action that ends the turn; never fails
      */
     public Future<Runnable> acquire(Channel connection) {
-        ByteBudget share = turns.shareOf(ConnectionOwner.of(connection));
-        return ConnectionOwner.reserve(connection, share, 1).map(isReserved -> isReserved ? begin(share) : () -> {});
+        BudgetOwner owner = ConnectionOwner.of(connection);
+        return ConnectionOwner.reserve(connection, turns.shareOf(owner), 1)
+                .map(isReserved -> isReserved ? begin(owner) : () -> {});
     }
 
-    private Runnable begin(ByteBudget share) {
+    private Runnable begin(BudgetOwner owner) {
         if (isClosed) {
-            share.release(1);
+            turns.shareOf(owner).release(1);
             return () -> {};
         }
-        long timer = vertx.setTimer(turnMillis, this::end);
-        running.put(timer, share);
-        return () -> end(timer);
-    }
-
-    private void end(long timer) {
-        ByteBudget share = running.remove(timer);
-        if (share != null) {
-            vertx.cancelTimer(timer);
-            share.release(1);
-        }
+        return running.computeIfAbsent(owner, RunningTurns::new).add();
     }
 
     /** Ends all turns, because their timers end with the gateway. */
     void close() {
         isClosed = true;
-        List.copyOf(running.keySet()).forEach(this::end);
+        List.copyOf(running.values()).forEach(RunningTurns::endAll);
+    }
+
+    private final class RunningTurns {
+        private final BudgetOwner owner;
+        private final Set<Object> tokens = new HashSet<>();
+        private long timer;
+
+        RunningTurns(BudgetOwner owner) {
+            this.owner = owner;
+            this.timer = vertx.setTimer(stallMillis, id -> endAll());
+        }
+
+        Runnable add() {
+            Object token = new Object();
+            tokens.add(token);
+            return () -> {
+                if (tokens.remove(token)) {
+                    onEnded(1);
+                }
+            };
+        }
+
+        void endAll() {
+            int count = tokens.size();
+            tokens.clear();
+            onEnded(count);
+        }
+
+        private void onEnded(int count) {
+            vertx.cancelTimer(timer);
+            if (tokens.isEmpty()) {
+                running.remove(owner, this);
+            } else {
+                timer = vertx.setTimer(stallMillis, id -> endAll());
+            }
+            turns.shareOf(owner).release(count);
+        }
     }
 }

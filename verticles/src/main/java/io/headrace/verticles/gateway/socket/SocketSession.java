@@ -496,8 +496,10 @@ public final class SocketSession implements SocketPeer {
             return;
         }
         pendingCall = source;
-        waitFor(WaitReason.CALL_TURN, admission.dataTurns().acquire(channel).andThen(turn -> call(id).onComplete(
-                        done -> turn.result().run())));
+        waitFor(
+                WaitReason.CALL_TURN,
+                admission.turns(message.op() != SocketOp.JOIN).acquire(channel).andThen(turn -> call(id).onComplete(
+                                done -> turn.result().run())));
     }
 
     private Future<?> call(String id) {
