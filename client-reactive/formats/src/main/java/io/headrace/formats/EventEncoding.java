@@ -16,6 +16,9 @@ public enum EventEncoding {
 
     /** Returns the event in UTF-8. */
     public byte[] encode(Event<byte[]> event) {
+        if (LargeValueEncoder.accepts(event)) {
+            return encodeLarge(event);
+        }
         String text =
                 switch (this) {
                     case JSON -> EventJson.compact(event).encode();
@@ -23,6 +26,23 @@ public enum EventEncoding {
                     case SSE_ENVELOPE -> "data: " + EventJson.withPointer(event).encode() + "\n\n";
                 };
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private byte[] encodeLarge(Event<byte[]> event) {
+        return switch (this) {
+            case JSON ->
+                LargeValueEncoder.insert(
+                        LargeValueEncoder.withPlaceholder(event, EventJson::compact)
+                                .encode(),
+                        event.value());
+            case SSE_VALUE -> LargeValueEncoder.serverSentValue(event.value());
+            case SSE_ENVELOPE ->
+                LargeValueEncoder.insert(
+                        "data: "
+                                + LargeValueEncoder.withPlaceholder(event, EventJson::withPointer)
+                                        .encode() + "\n\n",
+                        event.value());
+        };
     }
 
     private static String serverSentValue(Event<byte[]> event) {

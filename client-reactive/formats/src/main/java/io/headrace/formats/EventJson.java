@@ -287,6 +287,11 @@ public final class EventJson {
 
     /** Decodes bytes as UTF-8, or returns null if they are not valid UTF-8. */
     public static @Nullable String decodeUtf8(byte[] bytes) {
+        // A decoder is slower and needs a buffer of twice the size, so it only checks text with replacement characters.
+        String lenient = new String(bytes, StandardCharsets.UTF_8);
+        if (lenient.indexOf('\uFFFD') < 0) {
+            return lenient;
+        }
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()

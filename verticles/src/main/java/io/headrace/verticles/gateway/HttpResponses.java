@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.verticles.vertx.Channels;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
@@ -25,6 +26,18 @@ public final class HttpResponses {
     /** Sends JSON that is already encoded. */
     public static Future<Void> json(HttpServerRequest request, int status, String json) {
         return end(request, status, JSON, json);
+    }
+
+    /** Sends JSON in UTF-8 with status 200, without copying it. */
+    public static Future<Void> json(HttpServerRequest request, byte[] json) {
+        if (request.response().ended()) {
+            return Future.succeededFuture();
+        }
+        request.response().putHeader("Content-Type", JSON).putHeader("Cache-Control", "no-store");
+        return UnsentBytesLimiter.trackWrite(
+                Channels.of(request.connection()),
+                json.length,
+                request.response().end(VertxInternals.wrap(json)));
     }
 
     /** Sends an error response as problem details (RFC 9457). */

@@ -2,14 +2,17 @@
 package io.headrace.verticles.vertx;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.eventbus.impl.clustered.ClusteredEventBus;
 import io.vertx.core.http.WebSocketFrame;
 import io.vertx.core.http.WebSocketFrameType;
 import io.vertx.core.http.impl.websocket.WebSocketFrameImpl;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import java.lang.reflect.Field;
@@ -26,6 +29,11 @@ public final class VertxInternals {
     /** Creates a final text frame from UTF-8 that needs no release. The public API would encode a string for each socket. */
     public static WebSocketFrame textFrame(ByteBuf utf8) {
         return new WebSocketFrameImpl(WebSocketFrameType.TEXT, utf8, true);
+    }
+
+    /** Returns a buffer that shares an array, which {@link Buffer#buffer(byte[])} would copy. */
+    public static Buffer wrap(byte[] bytes) {
+        return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes));
     }
 
     /** Returns the server that accepts event bus connections on a clustered instance. */

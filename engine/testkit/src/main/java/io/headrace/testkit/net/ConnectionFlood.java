@@ -119,6 +119,9 @@ public final class ConnectionFlood implements AutoCloseable {
             while (!isClosed) {
                 selector.select(key -> serve(key, input));
                 started.complete(null);
+                if (selector.keys().stream().noneMatch(SelectionKey::isValid)) {
+                    throw new EOFException("the server has closed all connections");
+                }
             }
         } catch (IOException e) {
             started.completeExceptionally(e);

@@ -4,13 +4,16 @@ package io.headrace.bridge.protocol;
 import io.headrace.bridge.table.ChangeBatch;
 import io.headrace.client.Event;
 import io.headrace.formats.EventJson;
+import io.headrace.formats.LargeValueEncoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -97,19 +100,28 @@ public enum SocketFormat {
     /** Encodes a message together with an event's value and metadata. */
     public SocketFrame encodeEvent(JsonObject message, Event<byte[]> event) {
         EventJson.putCompactMetadata(message, event);
+        if (this == JSON && LargeValueEncoder.accepts(event)) {
+            byte[] json = LargeValueEncoder.insert(
+                    LargeValueEncoder.withPlaceholder(event, empty -> message).encode(), event.value());
+            return new SocketFrame.Utf8(Unpooled.wrappedBuffer(json), json.length);
+        }
         return event.isTombstone() ? encode(message) : encode(message, event.value());
     }
 
     /** Encodes an {@code events} message of the binary protocol. */
     public static SocketFrame encodeBinaryBatch(String id, List<Event<byte[]>> events) {
         JsonArray metadata = new JsonArray();
-        Buffer values = Buffer.buffer();
+        List<byte[]> values = new ArrayList<>();
         for (Event<byte[]> event : events) {
             byte[] value = event.isTombstone() ? new byte[0] : event.value();
             metadata.add(EventJson.putCompactMetadata(new JsonObject(), event).put("length", value.length));
-            values.appendBytes(value);
+            values.add(value);
         }
-        return BINARY.encode(SocketMessage.response("events", id).put("events", metadata), values.getBytes());
+        return BINARY.encode(
+                SocketMessage.response("events", id).put("events", metadata),
+                values.size() == 1
+                        ? values.get(0)
+                        : ByteBufUtil.getBytes(Unpooled.wrappedBuffer(values.toArray(byte[][]::new))));
     }
 
     /** Returns the encoder for the {@code changes} messages of one watch. Both formats carry the values in JSON. */

@@ -12,6 +12,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.formats.EventFilter;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.LargeValueEncoder;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
@@ -28,6 +29,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,8 +47,8 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     /** As JSON objects, headers take about twenty times the characters that they count for. */
     private static final int MAX_HEADERS = 10_000;
 
-    /** The approximate memory of a full page and its reader. */
-    private static final long PAGE_BYTES = 2 << 20;
+    /** The approximate memory of a full page, its encoding and its reader. */
+    private static final long PAGE_BYTES = 4 << 20;
 
     // A filter could otherwise scan an entire stream for one page.
     private static final long MAX_SCANNED_BYTES = 16 << 20;
@@ -79,6 +81,10 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     private boolean isSending;
     private @Nullable String start;
     private @Nullable Event<byte[]> last;
+
+    /** The value of the event that has a placeholder, and that has ended the page. */
+    private byte @Nullable [] largeValue;
+
     private long characters;
     private long scannedBytes;
     private int scannedEvents;
@@ -163,6 +169,9 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
     }
 
     private JsonObject encode(Event<byte[]> event) {
+        if (LargeValueEncoder.accepts(event)) {
+            return LargeValueEncoder.withPlaceholder(event, this::encode);
+        }
         if (isCompact) {
             return EventJson.compact(event);
         }
@@ -196,7 +205,9 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
 
     @Override
     public int lengthOf(Entry entry) {
-        return entry.json == null ? entry.event.pointer().length() : EventJson.lengthOf(entry.json);
+        return entry.json == null || LargeValueEncoder.accepts(entry.event)
+                ? entry.event.pointer().length()
+                : EventJson.lengthOf(entry.json);
     }
 
     @Override
@@ -216,12 +227,14 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         if (entry.json != null) {
             events.add(new Row(entry.event.pointer(), entry.json));
             characters += lengthOf(entry);
+            largeValue = LargeValueEncoder.accepts(entry.event) ? entry.event.value() : null;
             headers += entry.event.headers().size();
         } else {
             unchargedBytes += entry.event.pointer().length();
         }
         boolean isComplete = events.size() == limit
                 || characters >= MAX_CHARACTERS
+                || largeValue != null
                 || headers >= MAX_HEADERS
                 || scannedBytes >= MAX_SCANNED_BYTES
                 || scannedEvents == MAX_SCANNED_EVENTS;
@@ -283,13 +296,16 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
         } else {
             page.put("isComplete", isCaughtUp);
         }
-        String json = page.encodePrettily();
+        String text = page.encodePrettily() + "\n";
+        byte[] json =
+                largeValue == null ? text.getBytes(StandardCharsets.UTF_8) : LargeValueEncoder.insert(text, largeValue);
         // The connection keeps this object for as long as the peer does not read.
         events.clear();
+        largeValue = null;
         isSending = true;
         try {
-            Future<Void> written = HttpResponses.json(request.request(), 200, json);
-            return reservation == null ? written : reservation.trackWrite(json.length(), written);
+            Future<Void> written = HttpResponses.json(request.request(), json);
+            return reservation == null ? written : reservation.trackWrite(json.length, written);
         } finally {
             finished.tryComplete();
         }

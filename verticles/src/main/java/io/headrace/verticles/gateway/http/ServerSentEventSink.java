@@ -6,6 +6,7 @@ import io.headrace.client.Event;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
+import io.headrace.formats.LargeValueEncoder;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadRequest;
 import io.headrace.formats.StreamCursor;
@@ -15,6 +16,7 @@ import io.headrace.verticles.gateway.feed.FeedSink;
 import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.headrace.verticles.gateway.read.GatewayReader;
 import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -85,6 +87,12 @@ final class ServerSentEventSink extends ServerSentEventResponse implements FeedS
         if (!batchesPositions || ++eventsWithoutId * SEGMENTS_PER_EVENT >= after.size()) {
             eventsWithoutId = 0;
             batch.appendString("id: " + after + "\n");
+        }
+        if (LargeValueEncoder.accepts(event.event())) {
+            // Such an event is the last of its batch, and too large to copy.
+            var unused = flush();
+            batch = VertxInternals.wrap(event.encoded(encoding));
+            return batch.length();
         }
         return batch.appendBytes(event.encoded(encoding)).length() - before;
     }

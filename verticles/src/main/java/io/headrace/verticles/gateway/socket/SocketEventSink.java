@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SocketEventSink implements FeedSink {
     private static final byte[] BATCH_END = {']', '}'};
+    private static final int MAX_COPIED_BYTES = 1 << 20;
 
     /** The approximate size of the fields that describe an event or a header in a binary batch. */
     private static final int BINARY_METADATA_BYTES = 64;
@@ -131,12 +132,18 @@ final class SocketEventSink implements FeedSink {
         for (byte[] event : batch) {
             length += event.length;
         }
-        ByteBuf message = Unpooled.wrappedBuffer(new byte[length]).clear().writeBytes(batchStart);
-        for (int i = 0; i < batch.size(); i++) {
-            message.writeByte(i == 0 ? '[' : ',').writeBytes(batch.get(i));
+        ByteBuf message;
+        if (batch.size() == 1 && length > MAX_COPIED_BYTES) {
+            message = Unpooled.wrappedBuffer(batchStart, new byte[] {'['}, batch.get(0), BATCH_END);
+        } else {
+            message = Unpooled.wrappedBuffer(new byte[length]).clear().writeBytes(batchStart);
+            for (int i = 0; i < batch.size(); i++) {
+                message.writeByte(i == 0 ? '[' : ',').writeBytes(batch.get(i));
+            }
+            message.writeBytes(BATCH_END);
         }
         batch.clear();
-        lastWrite = peer.send(new SocketFrame.Utf8(message.writeBytes(BATCH_END), length));
+        lastWrite = peer.send(new SocketFrame.Utf8(message, length));
     }
 
     @Override

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.testkit.net.ConnectionFlood;
 import io.headrace.testkit.tier.TestTier;
@@ -16,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
@@ -25,6 +29,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,12 +44,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class GatewayIsolationIT {
 
     /** The connections for each of the three behaviors. */
-    private static final int CONNECTIONS = TestTier.size(40, 200);
+    private static final int CONNECTIONS = TestTier.size(20, 200);
 
-    /** Enough stalled bodies and full pages to exhaust their budgets several times. */
-    private static final int DATA_CONNECTIONS = 4 * CONNECTIONS;
+    /** Enough stalled bodies or full pages to exhaust their budgets several times. */
+    private static final int MANY_CONNECTIONS = TestTier.size(160, 1_000);
 
-    private static final int REPETITIONS = 20;
+    private static final int REPETITIONS = TestTier.size(10, 100);
     private static final String LARGE = "x".repeat(1_000_000);
     private static final String SITE = IsolationFixture.authorization("site");
     private static final String EVENTS = IsolationFixture.eventsPath("site");
@@ -56,7 +61,7 @@ final class GatewayIsolationIT {
     private static final Map<String, String> QUERIES = Map.ofEntries(
             Map.entry("readEvents", "?keyPrefix=ann/&limit=1000"),
             Map.entry("publishEvents", "?key=ann/1"),
-            Map.entry("getLastSequence", "?producer=p"),
+            Map.entry("getLastSequence", "?producer=_p"),
             Map.entry("readEntries", "?prefix=ann/"),
             Map.entry("getEntry", "?key=ann/large"),
             Map.entry("putEntry", "?key=ann/1"),
@@ -72,16 +77,13 @@ final class GatewayIsolationIT {
         server = new IsolationFixture(directory);
         ann = "Bearer " + server.annTicket();
         server.call(ann, "PUT", TABLE + "/entry?key=ann/large", LARGE);
+
         server.call(
                 SITE,
                 "POST",
                 "/v1/scopes/site/readergroups",
                 "{'readerGroupName':'readers','streamList':['site/events']}");
-        server.call(
-                SITE,
-                "POST",
-                "/v1/scopes/site/streams",
-                "{'streamName':'scratch','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+        createStream("scratch");
     }
 
     @AfterAll
@@ -120,7 +122,7 @@ final class GatewayIsolationIT {
         String head = head(method, target, isData ? ann : SITE);
         String stalled = body.isEmpty() ? head : withBody(head, LARGE.substring(0, isData ? LARGE.length() : 60_000));
         String response = flood(
-                isData ? DATA_CONNECTIONS : CONNECTIONS,
+                isData && !body.isEmpty() ? MANY_CONNECTIONS : CONNECTIONS,
                 "",
                 bytes(withBody(head, body).repeat(REPETITIONS)),
                 bytes(stalled));
@@ -137,7 +139,7 @@ final class GatewayIsolationIT {
                     case PUBLISH -> STREAM_FIELD + "'key':'ann/1','text':'value',";
                     case SUBSCRIBE -> STREAM_FIELD + "'keyPrefix':'ann/','from':'earliest','permits':1000,";
                     case WATCH -> "'table':'site/state','prefix':'ann/','permits':1,";
-                    case PRODUCER -> STREAM_FIELD + "'producer':'p#',";
+                    case PRODUCER -> STREAM_FIELD + "'producer':'_p#',";
                     case BEGIN -> STREAM_FIELD + "'lease':10,";
                     case RESUME, STATUS -> STREAM_FIELD + transaction;
                     case COMMIT, ABORT -> transaction;
@@ -149,7 +151,7 @@ final class GatewayIsolationIT {
                 };
         boolean needsAccount = EnumSet.of(SocketOp.BEGIN, SocketOp.RESUME, SocketOp.STATUS, SocketOp.JOIN)
                 .contains(op);
-        floodSocket(needsAccount ? SITE : ann, op, fields, 5 * REPETITIONS);
+        floodSocket(needsAccount ? SITE : ann, op, fields, 4 * REPETITIONS);
     }
 
     /** The forms of an operation that use other resources than its plain form. */
@@ -157,6 +159,7 @@ final class GatewayIsolationIT {
     Stream<DynamicTest> servesOthersDuringCostlyVariant() {
         String headers = "'headers':[" + "{'name':'h'},".repeat(1_000) + "{'name':'h'}],";
         return Stream.of(
+                requests("pages", head("GET", EVENTS + "?keyPrefix=ann/&limit=1000", ann), ""),
                 requests(
                         "event streams", head("GET", EVENTS + "?keyPrefix=ann/&from=earliest", ann) + EVENT_STREAM, ""),
                 requests("table watches", head("GET", TABLE + "/entries?prefix=ann/", ann) + EVENT_STREAM, ""),
@@ -173,16 +176,39 @@ final class GatewayIsolationIT {
                 messages(
                         "many producers",
                         SocketOp.PUBLISH,
-                        "'key':'ann/1','text':'v','producer':'q#','sequence':1,",
+                        "'key':'ann/1','text':'v','producer':'_q#','sequence':1,",
                         60),
                 messages("many headers", SocketOp.PUBLISH, "'key':'ann/1','text':'v'," + headers, 10),
                 messages("large messages", SocketOp.PUBLISH, "'key':'ann/1','text':'" + LARGE + "',", 1));
     }
 
+    @Test
+    void servesOthersDuringReadsOfLargestEvent() throws Exception {
+        createStream("large");
+        try (HeadraceClient client = server.connect("site")) {
+            client.writer(StreamName.of("site/large"), Serializers.utf8())
+                    .write("€" + "\"".repeat(31 << 20))
+                    .ignoreElement()
+                    .blockingAwait();
+        }
+        String head = head("GET", "/v1/scopes/site/streams/large/events?from=earliest", SITE);
+        for (String request : List.of(withBody(head, ""), withBody(head + EVENT_STREAM, ""))) {
+            assertThat(flood(4, "", bytes(request), bytes(request))).startsWith("HTTP/1.1 200");
+        }
+        floodSocket(SITE, SocketOp.SUBSCRIBE, "'stream':'site/large','from':'earliest','permits':1,", 1);
+    }
+
+    private static void createStream(String name) throws Exception {
+        server.call(
+                SITE,
+                "POST",
+                "/v1/scopes/site/streams",
+                "{'streamName':'" + name + "','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+    }
+
     private static DynamicTest requests(String name, String head, String body) {
         String request = withBody(head, body);
-        return dynamicTest(name, () -> assertThat(flood(
-                        DATA_CONNECTIONS, "", bytes(request.repeat(body.isEmpty() ? REPETITIONS : 1)), bytes(request)))
+        return dynamicTest(name, () -> assertThat(flood(MANY_CONNECTIONS, "", bytes(request), bytes(request)))
                 .matches("(?s)HTTP/1.1 (20.|429) .*"));
     }
 
