@@ -365,6 +365,37 @@ final class BrowserAccessTest {
     }
 
     @Test
+    void chargesScannedBytesAndStopsPagesAtQuota() throws Exception {
+        String events = "/v1/scopes/s/streams/keyed/events";
+        post(
+                "/v1/scopes/s/streams",
+                ADMIN,
+                "{'streamName':'keyed','format':'RECORDS','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+        for (int i = 0; i < 40; i++) {
+            post(events + "?key=bob", ADMIN, "x".repeat(50_000));
+        }
+        String read = events + "?key=ann&ticket=";
+
+        // At this rate, the whole scan would take half an hour.
+        HttpResponse<String> page = send(request(read + scanTicket("pager", 1_000)));
+        assertThat(new JsonObject(page.body()).getBoolean("caughtUp")).isFalse();
+        assertReadable(send(request(read + scanTicket("searcher", 1 << 30) + "&from=last:5")), 200);
+        try (Stream<String> lines =
+                eventSource(request(read + scanTicket("follower", 1 << 30) + "&from=earliest&caughtUp=true"))) {
+            assertThat(lines.anyMatch(line -> line.contains("caughtUp"))).isTrue();
+        }
+        eventually(() ->
+                usageOf("searcher", "bytesScanned") >= 2_000_000 && usageOf("follower", "bytesScanned") >= 2_000_000);
+    }
+
+    private String scanTicket(String subject, int bytesPerSecond) throws Exception {
+        String body =
+                "{'subject':'%s','quota':{'out':%d},'grants':[{'stream':'s/keyed','key':'ann','allow':['read']}]}";
+        return post("/v1/tickets", ADMIN, body.formatted(subject, bytesPerSecond))
+                .getString("ticket");
+    }
+
+    @Test
     void appliesQuotaOfTicket() throws Exception {
         String ticket = subjectTicket("admin", "capped", "'quota':{'connections':1},");
         assertReadable(read(ticket), 200);

@@ -8,6 +8,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.InputStream;
 import java.net.Socket;
@@ -391,5 +392,17 @@ final class HttpEventsTest extends GatewayTest {
                 .isEqualTo(status);
         assertThat(response.headers().firstValue("Content-Type")).contains("application/problem+json");
         assertThat(new JsonObject(response.body()).getString("detail")).contains(detail);
+    }
+
+    @Test
+    void usesBase64OnlyForTextThatEscapesWouldInflate() throws Exception {
+        createStream("a", 1);
+        String indented = "\t\t\t\uFFFD\n".repeat(1_000);
+        assertStatus(201, post(events("a"), indented));
+        assertStatus(201, post(events("a"), "\0".repeat(3_000)));
+
+        JsonArray page = get(events("a")).getJsonArray("events");
+        assertThat(page.getJsonObject(0).getString("text")).isEqualTo(indented);
+        assertThat(page.getJsonObject(1).getString("base64")).isEqualTo("A".repeat(4_000));
     }
 }

@@ -304,4 +304,27 @@ final class HttpTablesTest extends GatewayTest {
         assertThat(response.headers().firstValue("Content-Type")).contains("application/problem+json");
         assertThat(new JsonObject(response.body()).getInteger("status")).isEqualTo(response.statusCode());
     }
+
+    @Test
+    void pagesThroughTableWithManyPartitions() throws Exception {
+        assertStatus(
+                201,
+                post(
+                        tables(),
+                        JsonObject.of("keyValueTableName", "wide", "partitions", 12, "primaryKeyBytes", 2)
+                                .encode()));
+        List<String> written = new ArrayList<>();
+        for (int key = 10; key < 35; key++) {
+            assertStatus(204, put(entry("wide", "" + key), "v" + key));
+            written.add("v" + key);
+        }
+
+        List<String> listed = new ArrayList<>();
+        for (String after = ""; after != null; ) {
+            JsonObject page = get(tables() + "/wide/entries?limit=10&after=" + after);
+            page.getJsonArray("entries").forEach(entry -> listed.add(((JsonObject) entry).getString("text")));
+            after = page.getString("next");
+        }
+        assertThat(listed).isEqualTo(written);
+    }
 }
