@@ -53,7 +53,7 @@ export class HeadraceClient {
     return new GroupReader(this.#connection, group, options)
   }
 
-  /** Creates a producer for the stream `scope/stream`. Reuse it, because a socket is limited to 64 producer IDs. */
+  /** Creates a producer for the stream `scope/stream`. Reuse it, because opening one takes several round trips. */
   producer(stream: string, options: ProducerOptions = {}): Producer {
     return new Producer(this.#connection, stream, { ...options })
   }

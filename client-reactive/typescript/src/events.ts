@@ -9,7 +9,7 @@ export interface Header {
 
 /** An event's content. Only streams of records store the key, timestamp and headers. */
 export interface Envelope {
-  /** The value, if it is valid UTF-8. */
+  /** The value, if it is valid UTF-8 and not a long run of control characters. */
   text?: string
   /** The value, if it is not in `text`. */
   base64?: string

@@ -13,7 +13,7 @@ export interface TableKey {
 }
 
 export interface TableEntry extends TableKey {
-  /** The value, if it is valid UTF-8. */
+  /** The value, if it is valid UTF-8 and not a long run of control characters. */
   text?: string
   /** The value, if it is not in `text`. */
   base64?: string

@@ -7,38 +7,31 @@
  * <h2>Memory limits</h2>
  *
  * <p>Data received from peers or waiting to be sent to them counts against a
- * {@link io.headrace.codecs.flow.ByteBudget}. The table lists all budgets, so the sum of their limits bounds the memory
- * that peers can occupy in a process:
+ * {@link io.headrace.codecs.flow.ByteBudget}. Each reservation is charged to the share of an account, a ticket subject or an
+ * address. The table says what happens to an owner that has used its share; the others are not affected.
  *
  * <table> <caption>Budgets</caption>
- *   <tr><th>Owner</th><th>Covers</th><th>Behavior when full</th></tr>
- *   <tr><td>{@code WireNode}</td><td>in-flight segment store appends and requests</td> <td>all segment store
- *       connections are paused</td></tr>
- *   <tr><td>{@code WireNode}</td><td>partial frames</td> <td>connections with a partial frame are read one at a time;
- *       stalled peers are disconnected</td></tr>
- *   <tr><td>{@code WireNode}</td><td>unsent segment store replies</td> <td>reads return less data, encoding is
- *       deferred; stalled peers are disconnected</td></tr>
- *   <tr><td>{@code InFlightCallLimiter}</td><td>controller calls</td> <td>connections that exceed their share are
- *       closed</td></tr>
- *   <tr><td>{@code ControlConnectionManager}</td><td>unsent controller responses</td> <td>the slowest peer is disconnected</td></tr>
- *   <tr><td>{@code HealthServer}</td><td>all unsent data on the HTTP port</td> <td>the slowest peer is
- *       disconnected</td></tr>
- *   <tr><td>{@code DataApi}</td><td>events published over HTTP</td> <td>sockets are paused</td></tr>
- *   <tr><td>{@code RequestBodyReader}, {@code DataApi}</td><td>incoming request bodies and large messages</td> <td>sockets
- *       are paused</td></tr>
- *   <tr><td>{@code DataApi}, {@code TableRoutes}</td><td>large events, table entries, and pages of either</td>
- *       <td>fetching is deferred; the slowest peer is disconnected</td></tr>
- *   <tr><td>{@code PendingCommandQueue}</td><td>commands for one partition that is opening</td> <td>commands are
- *       rejected</td></tr>
- *   <tr><td>{@code AuditLog}</td><td>unwritten audit events</td> <td>events are dropped</td></tr>
+ *   <tr><th>Class</th><th>Covers</th><th>Beyond the share</th></tr>
+ *   <tr><td>{@code WireNode}</td><td>in-flight appends and requests</td><td>connections are paused</td></tr>
+ *   <tr><td>{@code WireNode}</td><td>partial frames</td><td>connections are read one at a time; stalled ones are closed</td></tr>
+ *   <tr><td>{@code WireNode}</td><td>unsent replies</td><td>reads return less data; stalled connections are closed</td></tr>
+ *   <tr><td>{@code BindingTracker}</td><td>writers, pending reads and transient segments</td><td>new ones are rejected</td></tr>
+ *   <tr><td>{@code InFlightCallLimiter}</td><td>received controller calls</td><td>the largest connection is closed</td></tr>
+ *   <tr><td>{@code CallScheduler}</td><td>decoded controller calls</td><td>calls are rejected, and listings wait</td></tr>
+ *   <tr><td>{@code UnsentBytesLimiter}</td><td>unsent HTTP and gRPC data</td><td>stalled connections are closed</td></tr>
+ *   <tr><td>{@code RequestHeadLimiter}</td><td>large and pipelined request headers</td><td>requests are rejected</td></tr>
+ *   <tr><td>{@code MemoryLimiter}</td><td>unhandled gateway input; subscriptions and similar state</td><td>status 429</td></tr>
+ *   <tr><td>{@code TurnLimiter}</td><td>gateway requests that are being started</td><td>requests wait</td></tr>
+ *   <tr><td>{@code LoopWorkLimiter}</td><td>WebSocket input per event loop iteration</td><td>sockets are paused</td></tr>
+ *   <tr><td>{@code DataApi}</td><td>incoming bodies and large messages; unacknowledged writes</td><td>sockets are paused</td></tr>
+ *   <tr><td>{@code DataApi}</td><td>pages and table values; large events; searches</td><td>reads wait</td></tr>
+ *   <tr><td>{@code ReaderScheduler}</td><td>catch-up readers and snapshots</td><td>readers take turns</td></tr>
+ *   <tr><td>{@code FairWorkerPool}</td><td>waiting logins</td><td>logins are rejected</td></tr>
+ *   <tr><td>{@code AuditLog}</td><td>unwritten audit events</td><td>events are dropped</td></tr>
  * </table>
  *
- * <p>The segment store and the controller also have a budget per connection, so that one peer cannot use all the
- * memory.
- *
- * <p>Small items are limited only by count and per connection: segment store requests, pending reads and writers;
- * WebSocket producers, transactions and subscriptions; and admin request bodies. These can add up across connections,
- * whose number is bounded by {@link io.headrace.verticles.net.ConnectionLimiter}.
+ * <p>The shared buffers of feeds and the {@code PendingCommandQueue} of an opening partition have budgets without owners. A
+ * few KiB per connection are not charged, because {@link io.headrace.verticles.net.ConnectionLimiter} bounds their sum.
  */
 @NullMarked
 package io.headrace.verticles.net;

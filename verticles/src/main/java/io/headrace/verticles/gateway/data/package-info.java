@@ -16,7 +16,7 @@
  *
  * <ul>
  *   <li><b>Subscriptions</b> share their reads; see {@link io.headrace.verticles.gateway.feed}.
- *   <li><b>Inbound flow control.</b> An instance's connections share one byte budget, in arrival order.
+ *   <li><b>Inbound flow control.</b> An instance's connections share one byte budget, in which owners take turns.
  *       An event's bytes are
  *       reserved before it is published. Waiting data stays in the socket: a request body, or the rest of a message
  *       after the first 64 KiB, is read only when there is capacity for all of it. A WebSocket is paused while one of
