@@ -26,7 +26,7 @@ export class PositionConflictError extends HeadraceError {
 }
 
 /** Returns whether repeating the request may succeed. */
-export const isTransient = (error: HeadraceError) => [408, 502, 503, 504].includes(error.status)
+export const isTransient = (error: HeadraceError) => [408, 429, 502, 503, 504].includes(error.status)
 
 export function requireRange(name: string, value: number, min: number, max: number): number {
   if (!Number.isInteger(value) || value < min || value > max) {

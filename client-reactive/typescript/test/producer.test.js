@@ -60,7 +60,7 @@ test('retries when a gap is reported before the transient failure that caused it
     await settle()
   }
   socket.reply('error', { status: 409 })
-  socket.reply('error', { status: 503, id: socket.sent[0].id })
+  socket.reply('error', { status: 429, id: socket.sent[0].id })
   await until(() => socket.sent.length === 4)
   assert.deepEqual(ranges(socket).slice(2), [
     [1, 1],

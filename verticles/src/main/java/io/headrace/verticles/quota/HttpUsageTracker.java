@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -130,7 +131,7 @@ final class HttpUsageTracker {
         HttpServerRequest running = request;
         OwnerUsage current = usage;
         if (running != null && current != null && channel.eventLoop().inEventLoop()) {
-            long read = running.bytesRead();
+            long read = Math.max(chargedIn, running.bytesRead());
             long written = running.response().bytesWritten();
             current.recordInbound(read - chargedIn);
             current.recordOutbound(written - chargedOut);
@@ -139,7 +140,8 @@ final class HttpUsageTracker {
         }
     }
 
-    synchronized Future<Void> await(Function<OwnerUsage, RateLimiter.Share> direction) {
+    /** @param bodyBytes the length of a request body to charge in advance, or 0 */
+    synchronized Future<Void> await(Function<OwnerUsage, RateLimiter.Share> direction, long bodyBytes) {
         chargeRequest();
         OwnerUsage current = usage;
         if (current == null || !isCounted || !direction.apply(current).isLimited()) {
@@ -147,7 +149,11 @@ final class HttpUsageTracker {
         }
         Context caller = Vertx.currentContext();
         Promise<Void> promise = Promise.promise();
-        Permit permit = direction.apply(current).acquire(0, granted -> onGranted(granted, caller, promise));
+        Consumer<Permit> listener = granted -> onGranted(granted, caller, promise);
+        Permit permit = bodyBytes > chargedIn
+                ? current.acquireInbound(bodyBytes - chargedIn, listener)
+                : direction.apply(current).acquire(0, listener);
+        chargedIn = Math.max(chargedIn, bodyBytes);
         if (permit.isGranted()) {
             return Future.succeededFuture();
         }

@@ -6,6 +6,7 @@ import io.headrace.security.AuditEvent;
 import io.headrace.security.Quota;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /** What one owner uses of one listener. Thread-safe. */
 public final class OwnerUsage {
@@ -63,7 +64,11 @@ public final class OwnerUsage {
      * @param bytes the bytes to charge when the permit is granted
      */
     public Permit acquireInbound(long bytes) {
-        return in.acquire(bytes, permit -> count(received, bytes));
+        return acquireInbound(bytes, permit -> {});
+    }
+
+    Permit acquireInbound(long bytes, Consumer<Permit> onGranted) {
+        return in.acquire(bytes, onGranted.andThen(permit -> count(received, bytes)));
     }
 
     /** Requests a permit for outbound data. */

@@ -184,14 +184,28 @@ public final class QuotaManager {
 
     /** Returns a future that completes when the owner of an HTTP connection may send more, or its request has ended. */
     public static Future<Void> awaitInbound(Channel connection) {
+        return awaitBody(connection, 0);
+    }
+
+    /** Like {@link #awaitInbound}, and charges a request body before it is read, so that concurrent ones take turns. */
+    public static Future<Void> awaitBody(Channel connection, long bytes) {
         HttpUsageTracker tracker = HttpUsageTracker.find(connection);
-        return tracker == null ? Future.succeededFuture() : tracker.await(usage -> usage.in);
+        return tracker == null ? Future.succeededFuture() : tracker.await(usage -> usage.in, bytes);
+    }
+
+    /** Charges the inbound quota for bytes that a request stores beyond those that it has sent. */
+    public static void recordExpanded(Channel connection, long bytes) {
+        HttpUsageTracker tracker = HttpUsageTracker.find(connection);
+        OwnerUsage usage = tracker == null ? null : tracker.usage();
+        if (usage != null) {
+            usage.recordInbound(bytes);
+        }
     }
 
     /** Returns a future that completes when the owner of an HTTP connection may receive more, or its request has ended. */
     public static Future<Void> awaitOutbound(Channel connection) {
         HttpUsageTracker tracker = HttpUsageTracker.find(connection);
-        return tracker == null ? Future.succeededFuture() : tracker.await(usage -> usage.out);
+        return tracker == null ? Future.succeededFuture() : tracker.await(usage -> usage.out, 0);
     }
 
     /**

@@ -388,6 +388,24 @@ final class BrowserAccessTest {
                 usageOf("searcher", "bytesScanned") >= 2_000_000 && usageOf("follower", "bytesScanned") >= 2_000_000);
     }
 
+    @Test
+    void chargesBodyBeforeReadingIt() throws Exception {
+        String ticket = "Bearer " + subjectTicket("admin", "uploader", "'quota':{'in':10000},");
+        URI uri = URI.create("http://" + server.addresses().http());
+        try (Socket upload = new Socket(uri.getHost(), uri.getPort())) {
+            String head = "POST " + STREAM + "/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + ticket
+                    + "\r\nContent-Length: 1000000\r\nExpect: 100-continue\r\n\r\n";
+            upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+            assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+
+            assertThatThrownBy(() -> send(request(STREAM + "/events")
+                            .header("Authorization", ticket)
+                            .POST(BodyPublishers.ofString("x"))
+                            .timeout(Duration.ofMillis(500))))
+                    .isInstanceOf(HttpTimeoutException.class);
+        }
+    }
+
     private String scanTicket(String subject, int bytesPerSecond) throws Exception {
         String body =
                 "{'subject':'%s','quota':{'out':%d},'grants':[{'stream':'s/keyed','key':'ann','allow':['read']}]}";

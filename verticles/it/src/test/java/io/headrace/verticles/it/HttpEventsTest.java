@@ -405,4 +405,20 @@ final class HttpEventsTest extends GatewayTest {
         assertThat(page.getJsonObject(0).getString("text")).isEqualTo(indented);
         assertThat(page.getJsonObject(1).getString("base64")).isEqualTo("A".repeat(4_000));
     }
+
+    @Test
+    void rejectsLinesThatWouldRepeatLongKeyTooOften() throws Exception {
+        createStream("a", 1);
+        String target = events("a") + "?key=" + "k".repeat(10_000);
+        for (String query : List.of("", "&expected=new")) {
+            assertStatus(
+                    413,
+                    post(
+                            target + query,
+                            BodyPublishers.ofString("1\n".repeat(1_000)),
+                            "Content-Type",
+                            "application/x-ndjson"));
+        }
+        assertThat(get(events("a")).getJsonArray("events")).isEmpty();
+    }
 }

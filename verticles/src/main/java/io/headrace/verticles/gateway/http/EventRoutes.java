@@ -36,11 +36,15 @@ import io.headrace.verticles.gateway.http.NdjsonPublisher.BatchTarget;
 import io.headrace.verticles.gateway.http.NdjsonPublisher.RecordParser;
 import io.headrace.verticles.gateway.read.GatewayReader;
 import io.headrace.verticles.gateway.read.ReadStart;
+import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
@@ -55,6 +59,8 @@ public final class EventRoutes {
     /** The ratio of decoded to encoded size for envelopes that consist of empty headers. */
     private static final int ENVELOPE_FACTOR = 5;
 
+    private static final long MAX_COPIED_KEY_BYTES = 4 << 20;
+    private static final List<String> SHARED_KEY_PARAMETERS = List.of("key", "keyBase64", "routingKey");
     private static final List<String> KEY_PARAMETERS =
             List.of("key", "keyBase64", "routingKey", "keyField", "routingKeyField");
 
@@ -123,7 +129,8 @@ public final class EventRoutes {
                                 ? GatewayPublisher.SLOW_WRITE_BYTES
                                 : PeerLimits.CALL_BYTES),
                 body -> isNdjson(context)
-                        ? NdjsonPublisher.publish(publisher, stream, creator, target, parser, body.getBytes())
+                        ? NdjsonPublisher.publish(
+                                publisher, stream, creator, target, parser, linesOf(context, body), reader::yieldThen)
                         : target.publish(0, parseSingle(parser, body.getBytes())));
     }
 
@@ -142,7 +149,7 @@ public final class EventRoutes {
                         expected,
                         creator,
                         isNdjson(context)
-                                ? NdjsonPublisher.parseBatch(parser, body.getBytes())
+                                ? NdjsonPublisher.parseBatch(parser, linesOf(context, body))
                                 : parseSingle(parser, body.getBytes())));
     }
 
@@ -150,8 +157,37 @@ public final class EventRoutes {
     private static IntToLongFunction overhead(RoutingContext context, long fixedBytes) {
         long events = isNdjson(context) ? NdjsonPublisher.LINES_PER_BATCH : 1;
         long factor = usesEnvelope(context) ? ENVELOPE_FACTOR : 1;
-        return length ->
-                fixedBytes + factor * length + Math.min(events, length / 2 + 1) * GatewayPublisher.EVENT_OVERHEAD;
+        return length -> fixedBytes
+                + factor * length
+                + Math.min(events, length / 2 + 1) * (GatewayPublisher.EVENT_OVERHEAD + sharedKeyBytes(context));
+    }
+
+    /** Returns the approximate size of a key in the query, which every event of the request gets. */
+    private static long sharedKeyBytes(RoutingContext context) {
+        long bytes = 0;
+        for (String name : SHARED_KEY_PARAMETERS) {
+            bytes += QueryParameters.get(context, name, "").getBytes(StandardCharsets.UTF_8).length;
+        }
+        return bytes;
+    }
+
+    /** Limits and charges the copies of a shared key, by which a small request could store thousands of times its size. */
+    private static byte[] linesOf(RoutingContext context, Buffer body) {
+        byte[] lines = body.getBytes();
+        long keyBytes = sharedKeyBytes(context);
+        long copiedBytes = 0;
+        for (int i = 0; keyBytes > 0 && i < lines.length; i++) {
+            copiedBytes += lines[i] == '\n' ? keyBytes : 0;
+        }
+        long limit = Math.max(MAX_COPIED_KEY_BYTES, lines.length);
+        if (copiedBytes > limit) {
+            throw new ProblemException(
+                    413,
+                    "the keys of all lines must take at most " + limit + " bytes, got " + copiedBytes
+                            + "; send fewer lines or a shorter key");
+        }
+        QuotaManager.recordExpanded(Channels.of(context.request().connection()), copiedBytes);
+        return lines;
     }
 
     private static boolean isNdjson(RoutingContext context) {

@@ -16,12 +16,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes each non-blank line of a request body as an event. */
 final class NdjsonPublisher {
     /** Number of lines published per batch. Short lines need far more memory as events than in the body. */
     static final int LINES_PER_BATCH = 1_000;
+
+    /** Validation yields the event loop after this many bytes, or {@link #LINES_PER_BATCH} lines. */
+    private static final int BYTES_PER_SLICE = 64 << 10;
 
     /** Converts a request body, or one of its lines, to a record. */
     interface RecordParser {
@@ -48,6 +52,9 @@ final class NdjsonPublisher {
     /** The next line to publish, or null at the end. */
     private byte @Nullable [] line;
 
+    /** The number of the first line that needs a stream of records, or 0. */
+    private long firstWithMetadata;
+
     /** The leading events that are durable. */
     private PublishResult stored = PublishResult.EMPTY;
 
@@ -60,6 +67,8 @@ final class NdjsonPublisher {
 
     /**
      * Publishes all lines, or none if any line is invalid. Completes once all are durable.
+     *
+     * @param yielding runs a task once the event loop has served its other connections
      */
     static Future<PublishResult> publish(
             GatewayPublisher publisher,
@@ -67,23 +76,44 @@ final class NdjsonPublisher {
             StreamCreator creator,
             BatchTarget target,
             RecordParser parser,
-            byte[] body) {
-        EventLineReader lines = EventLineReader.of(body);
-        long firstWithMetadata = 0;
-        for (byte[] line = next(lines); line != null; line = next(lines)) {
-            StreamRecord<byte[]> record = parseLine(parser, line, lines);
-            if (firstWithMetadata == 0
-                    && (record.isTombstone()
-                            || record.timestamp().isPresent()
-                            || !record.headers().isEmpty())) {
-                firstWithMetadata = lines.lineNumber();
+            byte[] body,
+            Executor yielding) {
+        NdjsonPublisher publishing = new NdjsonPublisher(target, parser, body);
+        Promise<Long> validated = Promise.promise();
+        publishing.validate(EventLineReader.of(body), yielding, validated);
+        return validated
+                .future()
+                .compose(line -> checkFormat(publisher, stream, creator, line))
+                .compose(checked -> {
+                    publishing.publishBatch();
+                    return publishing.done.future();
+                });
+    }
+
+    /** Parses the remaining lines in slices, and completes the promise with {@link #firstWithMetadata}. */
+    private void validate(EventLineReader remaining, Executor yielding, Promise<Long> validated) {
+        long bytes = 0;
+        for (int count = 0; count < LINES_PER_BATCH && bytes < BYTES_PER_SLICE; count++) {
+            byte[] next = next(remaining);
+            if (next == null) {
+                validated.complete(firstWithMetadata);
+                return;
+            }
+            bytes += next.length;
+            try {
+                StreamRecord<byte[]> record = parseLine(parser, next, remaining);
+                if (firstWithMetadata == 0
+                        && (record.isTombstone()
+                                || record.timestamp().isPresent()
+                                || !record.headers().isEmpty())) {
+                    firstWithMetadata = remaining.lineNumber();
+                }
+            } catch (RuntimeException e) {
+                validated.fail(e);
+                return;
             }
         }
-        NdjsonPublisher publishing = new NdjsonPublisher(target, parser, body);
-        return checkFormat(publisher, stream, creator, firstWithMetadata).compose(checked -> {
-            publishing.publishBatch();
-            return publishing.done.future();
-        });
+        yielding.execute(() -> validate(remaining, yielding, validated));
     }
 
     /**

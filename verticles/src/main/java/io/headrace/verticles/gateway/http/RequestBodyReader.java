@@ -7,6 +7,8 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.RequestAdmission;
+import io.headrace.verticles.quota.QuotaManager;
+import io.headrace.verticles.vertx.Channels;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -70,7 +72,12 @@ public final class RequestBodyReader {
         long bytes = Math.min(length + overhead.applyAsLong(length), handling.maxRequest());
         context.request().pause();
         RequestAdmission.endTurn(context);
-        return reserve(receiving, received, context)
+        Future<Void> permit =
+                QuotaManager.awaitBody(Channels.of(context.request().connection()), length);
+        if (!permit.isComplete()) {
+            RequestAdmission.stopReading(context, permit);
+        }
+        return permit.compose(granted -> reserve(receiving, received, context))
                 .compose(reserved -> readBody(context).onFailure(failure -> receiving.release(received)))
                 .compose(body -> reserve(handling, bytes, context)
                         .onComplete(reserved -> receiving.release(received))
@@ -122,7 +129,9 @@ public final class RequestBodyReader {
 
     /** Reads the body with a timeout, because it holds a reservation. */
     private Future<Buffer> readBody(RoutingContext context) {
-        if (context.response().closed()) {
+        if (RequestAdmission.isAbandoned(context)) {
+            // Discard the body, so that the connection can carry another request.
+            context.request().resume();
             return Future.failedFuture(ProblemException.badRequest("connection was closed"));
         }
         Promise<Buffer> body = Promise.promise();

@@ -498,8 +498,11 @@ public final class SocketSession implements SocketPeer {
         pendingCall = source;
         waitFor(
                 WaitReason.CALL_TURN,
-                admission.turns(message.op() != SocketOp.JOIN).acquire(channel).andThen(turn -> call(id).onComplete(
-                                done -> turn.result().run())));
+                admission
+                        .turns(message.op() != SocketOp.JOIN && message.op() != SocketOp.PRODUCER)
+                        .acquire(channel)
+                        .andThen(turn ->
+                                call(id).onComplete(done -> turn.result().run())));
     }
 
     private Future<?> call(String id) {

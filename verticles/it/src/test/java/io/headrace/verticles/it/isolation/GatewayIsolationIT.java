@@ -165,6 +165,11 @@ final class GatewayIsolationIT {
                 requests("table watches", head("GET", TABLE + "/entries?prefix=ann/", ann) + EVENT_STREAM, ""),
                 requests("searches", head("GET", EVENTS + "?keyPrefix=ann/none&from=last:50", ann), ""),
                 requests("large values", head("PUT", TABLE + "/entry?key=ann/large", ann), LARGE),
+                requests(
+                        "lines with a long key",
+                        head("POST", EVENTS + "?key=ann/" + "k".repeat(1_000), ann)
+                                + "Content-Type: application/x-ndjson\r\n",
+                        "1\n".repeat(100)),
                 requests("console", head("GET", "/console/console.js", ann), ""),
                 requests("probes", head("GET", "/health/ready", ann), ""),
                 messages(
