@@ -70,7 +70,7 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
     }
 
     Future<?> shutDown() {
-        admission.close();
+
         return Future.join(shutdownHooks.stream().<Future<?>>map(Supplier::get).toList());
     }
 

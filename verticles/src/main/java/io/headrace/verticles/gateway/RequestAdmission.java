@@ -187,9 +187,4 @@ public final class RequestAdmission {
             }
         });
     }
-
-    void close() {
-        dataTurns.close();
-        metadataTurns.close();
-    }
 }

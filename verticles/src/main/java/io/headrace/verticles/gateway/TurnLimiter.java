@@ -9,7 +9,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -25,7 +24,6 @@ public final class TurnLimiter {
     private final ByteBudget turns;
     private final long stallMillis;
     private final Map<BudgetOwner, RunningTurns> running = new HashMap<>();
-    private boolean isClosed;
 
     /** @param limit the number of concurrent turns, of which one owner gets half */
     TurnLimiter(Vertx vertx, int limit, long stallMillis) {
@@ -42,21 +40,9 @@ public final class TurnLimiter {
     public Future<Runnable> acquire(Channel connection) {
         BudgetOwner owner = ConnectionOwner.of(connection);
         return ConnectionOwner.reserve(connection, turns.shareOf(owner), 1)
-                .map(isReserved -> isReserved ? begin(owner) : () -> {});
-    }
-
-    private Runnable begin(BudgetOwner owner) {
-        if (isClosed) {
-            turns.shareOf(owner).release(1);
-            return () -> {};
-        }
-        return running.computeIfAbsent(owner, RunningTurns::new).add();
-    }
-
-    /** Ends all turns, because their timers end with the gateway. */
-    void close() {
-        isClosed = true;
-        List.copyOf(running.values()).forEach(RunningTurns::endAll);
+                .map(isReserved -> isReserved
+                        ? running.computeIfAbsent(owner, RunningTurns::new).add()
+                        : () -> {});
     }
 
     private final class RunningTurns {

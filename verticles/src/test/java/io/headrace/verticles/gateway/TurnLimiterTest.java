@@ -39,7 +39,6 @@ final class TurnLimiterTest {
         flood.get(0).result().run();
         flood.get(0).result().run();
         assertThat(flood).filteredOn(Future::isComplete).hasSize(5);
-        turns.close();
     }
 
     @Test

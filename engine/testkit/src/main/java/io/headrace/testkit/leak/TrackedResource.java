@@ -16,6 +16,9 @@ final class TrackedResource {
             // Whether a stopped bookie or client releases its own buffers is outside this project's control.
             "org.apache.bookkeeper.",
             "org.apache.zookeeper.",
+            // These budgets measure work instead of memory, and timers release them.
+            ".TurnLimiter.",
+            ".LoopWorkLimiter.",
             // Listeners can still log events after the audit writer has stopped.
             ".AuditQueue.",
             ".AuditLog.");

@@ -214,12 +214,7 @@ public final class DataApi implements SocketEnvironment {
     private void startSession(ServerWebSocket socket, Channel channel, Principal principal, long heartbeatMillis) {
         SocketSession session = new SocketSession(socket, channel, this, principal);
         sessions.add(session);
-        session.closed().onComplete(closed -> {
-            sessions.remove(session);
-            if (sessions.isEmpty()) {
-                work.startRound();
-            }
-        });
+        session.closed().onComplete(closed -> sessions.remove(session));
         session.start(heartbeatMillis);
         if (isShuttingDown) {
             session.shutDown();

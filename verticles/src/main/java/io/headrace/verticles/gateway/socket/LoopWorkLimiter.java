@@ -57,11 +57,7 @@ public final class LoopWorkLimiter {
     }
 
     /** Forgets the work so far, and resumes the connections whose turn it is. */
-    public void startRound() {
-        round.usageByOwner().forEach((owner, bytes) -> {
-            // A resumed connection may close, and thereby start another round.
-            ByteBudget share = round.shareOf(owner);
-            share.release(Math.min(bytes, share.inFlight()));
-        });
+    private void startRound() {
+        round.usageByOwner().forEach((owner, bytes) -> round.shareOf(owner).release(bytes));
     }
 }
