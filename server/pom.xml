@@ -137,6 +137,7 @@
               <archive combine.self="override"/>
               <includes>
                 <include>io/headrace/server/DirectoryTrees*</include>
+                <include>io/headrace/server/StoreClient*</include>
                 <include>io/headrace/server/SubscriberAwaiter*</include>
                 <include>io/headrace/server/TestServer*</include>
                 <include>io/headrace/server/cluster/HdfsProcess*</include>

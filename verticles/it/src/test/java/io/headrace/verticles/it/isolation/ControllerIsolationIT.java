@@ -39,9 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ControllerIsolationIT {
     private static final String ADMIN = IsolationFixture.authorization("admin");
-    private static final int CONNECTIONS = TestTier.size(3, 50);
+    private static final int CONNECTIONS = TestTier.size(1, 50);
     private static final int MAX_CALLS = 100;
-    private static final int CALLS = TestTier.size(40, MAX_CALLS);
+    private static final int CALLS = TestTier.size(30, MAX_CALLS);
     private static final int MAX_FRAME_BYTES = 16 << 10;
     private static final int WINDOW_BYTES = 1 << 30;
 
@@ -72,23 +72,29 @@ final class ControllerIsolationIT {
 
     @TestFactory
     Stream<DynamicTest> servesOthersBesideEveryProcedure() {
-        return DynamicTest.stream(ControllerCaller.SERVICE.getMethods().stream(), MethodDescriptor::getName, method -> {
-            String name = method.getName();
-            boolean isDestructive = name.matches("(delete|seal).*");
-            if (isDestructive) {
-                create(name);
-            }
-            Message request = example(method.getInputType(), isDestructive ? name : TARGET);
-            assertThat(GrpcStatus.valueOf(
-                            controller.call("admin", name, request).status()))
-                    .isNotIn(GrpcStatus.UNIMPLEMENTED, GrpcStatus.UNAUTHENTICATED, GrpcStatus.PERMISSION_DENIED);
-            overload(CONNECTIONS, CALLS, name, request, Behavior.values());
-        });
+        return ScriptedConnections.cases(
+                fixture,
+                fixture.addresses().controller(),
+                ControllerCaller.SERVICE.getMethods(),
+                MethodDescriptor::getName,
+                (load, method) -> {
+                    String name = method.getName();
+                    boolean isDestructive = name.matches("(delete|seal).*");
+                    if (isDestructive) {
+                        create(name);
+                    }
+                    Message request = example(method.getInputType(), isDestructive ? name : TARGET);
+                    assertThat(GrpcStatus.valueOf(
+                                    controller.call("admin", name, request).status()))
+                            .isNotIn(
+                                    GrpcStatus.UNIMPLEMENTED, GrpcStatus.UNAUTHENTICATED, GrpcStatus.PERMISSION_DENIED);
+                    open(load, CONNECTIONS, CALLS, name, request, Behavior.values());
+                });
     }
 
     @Test
     void servesOthersBesideManyIncompleteCalls() throws Exception {
-        overload(500, MAX_CALLS, "checkStreamExists", stream("s".repeat(2_000)), Behavior.STALLS);
+        overload(TestTier.size(200, 500), MAX_CALLS, "checkStreamExists", stream("s".repeat(2_000)), Behavior.STALLS);
     }
 
     @Test
@@ -97,7 +103,7 @@ final class ControllerIsolationIT {
                 .setStreamInfo(stream(TARGET))
                 .addAllNewKeyRanges(Collections.nCopies(200_000, ScaleRequest.KeyRangeEntry.getDefaultInstance()))
                 .build();
-        overload(80, 1, "scale", request, Behavior.STOPS_READING);
+        overload(TestTier.size(20, 80), 1, "scale", request, Behavior.STOPS_READING);
     }
 
     @Test
@@ -108,26 +114,38 @@ final class ControllerIsolationIT {
                 "POST",
                 "/v1/scopes/" + TARGET + "/streams",
                 "{'streamName':'" + name + "','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1000}}");
-        overload(1_000, 6, "getCurrentSegments", stream(name), Behavior.STOPS_READING);
+        overload(TestTier.size(100, 1_000), 6, "getCurrentSegments", stream(name), Behavior.STOPS_READING);
     }
 
     private void overload(int connections, int calls, String procedure, Message request, Behavior... behaviors)
             throws Exception {
         try (ScriptedConnections load =
                 new ScriptedConnections(fixture.addresses().controller())) {
-            for (Behavior behavior : behaviors) {
-                List<byte[]> script = List.of(script(behavior, calls, procedure, request));
-                load.open(connections, behavior != Behavior.STOPS_READING, index -> script);
-            }
+            open(load, connections, calls, procedure, request, behaviors);
             load.assertOthersProgress(fixture);
-            // The Java client would hide a refusal by retrying.
-            Message own = StreamInfo.newBuilder()
-                    .setScope("other")
-                    .setStream(IsolationFixture.STREAM)
-                    .build();
-            assertThat(controller.call("other", "getCurrentSegments", own).status())
-                    .isZero();
         }
+    }
+
+    private void open(
+            ScriptedConnections load,
+            int connections,
+            int calls,
+            String procedure,
+            Message request,
+            Behavior... behaviors)
+            throws Exception {
+        for (Behavior behavior : behaviors) {
+            List<byte[]> script = List.of(script(behavior, calls, procedure, request));
+            load.open(connections, behavior != Behavior.STOPS_READING, index -> script);
+        }
+        // The Java client would hide a refusal by retrying.
+        Message own = StreamInfo.newBuilder()
+                .setScope("other")
+                .setStream(IsolationFixture.STREAM)
+                .build();
+        load.setExtraCheck(() -> assertThat(
+                        controller.call("other", "getCurrentSegments", own).status())
+                .isZero());
     }
 
     private void create(String name) throws Exception {

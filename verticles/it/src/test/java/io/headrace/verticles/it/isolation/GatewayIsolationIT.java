@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it.isolation;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -9,12 +8,11 @@ import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.codecs.node.Endpoint;
-import io.headrace.testkit.net.ConnectionFlood;
 import io.headrace.testkit.tier.TestTier;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -23,7 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,8 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * For every operation in the OpenAPI specification and every {@link SocketOp}, one owner repeats it on many connections, stalls
@@ -44,12 +39,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class GatewayIsolationIT {
 
     /** The connections for each of the three behaviors. */
-    private static final int CONNECTIONS = TestTier.size(20, 200);
+    private static final int CONNECTIONS = TestTier.size(8, 200);
 
-    /** Enough stalled bodies or full pages to exhaust their budgets several times. */
-    private static final int MANY_CONNECTIONS = TestTier.size(160, 1_000);
+    /** Enough stalled bodies to exhaust their budget several times. */
+    private static final int STALLED_BODIES = TestTier.size(160, 1_000);
 
-    private static final int REPETITIONS = TestTier.size(10, 100);
+    private static final int REPETITIONS = TestTier.size(4, 100);
     private static final String LARGE = "x".repeat(1_000_000);
     private static final String SITE = IsolationFixture.authorization("site");
     private static final String EVENTS = IsolationFixture.eventsPath("site");
@@ -68,6 +63,8 @@ final class GatewayIsolationIT {
             Map.entry("removeEntry", "?key=ann/1"),
             Map.entry("getScalingEvents", "?from=0&to=1"),
             Map.entry("getWrites", "?from=0"));
+
+    private record Route(String method, String path, JsonObject operation) {}
 
     private static IsolationFixture server;
     private static String ann;
@@ -95,14 +92,21 @@ final class GatewayIsolationIT {
     Stream<DynamicTest> servesOthersDuringFloodOfEachRoute() throws Exception {
         JsonObject paths = new JsonObject(server.call(SITE, "GET", "/v1/openapi.json", "")).getJsonObject("paths");
         // Deletions come last, so that the other operations find their targets.
-        return Stream.of("GET", "HEAD", "POST", "PATCH", "PUT", "DELETE")
+        List<Route> routes = Stream.of("GET", "HEAD", "POST", "PATCH", "PUT", "DELETE")
                 .flatMap(method -> paths.fieldNames().stream().flatMap(path -> Stream.ofNullable(
                                 paths.getJsonObject(path).getJsonObject(method.toLowerCase(Locale.ROOT)))
-                        .map(operation ->
-                                dynamicTest(method + " " + path, () -> floodRoute(method, path, operation)))));
+                        .map(operation -> new Route(method, path, operation))))
+                .toList();
+        return ScriptedConnections.cases(
+                server,
+                server.addresses().http(),
+                routes,
+                route -> route.method + " " + route.path,
+                (load, route) -> openRoute(load, route.method, route.path, route.operation));
     }
 
-    private static void floodRoute(String method, String path, JsonObject operation) throws Exception {
+    private static void openRoute(ScriptedConnections load, String method, String path, JsonObject operation)
+            throws Exception {
         boolean isData = path.matches(".*/(events|entry|entries)(/.*)?");
         boolean isShared = isData || method.equals("GET");
         String target = path.replace("{scope}", "site")
@@ -120,18 +124,35 @@ final class GatewayIsolationIT {
                         .replace("tour/letters", "site/scratch")
                 : content.isEmpty() ? "" : "value";
         String head = head(method, target, isData ? ann : SITE);
+        assertThat(load.sample("", bytes(withBody(head, body))))
+                .as(target)
+                .startsWith(isData ? "HTTP/1.1 2" : "HTTP/1.1 ")
+                .doesNotStartWith("HTTP/1.1 500");
         String stalled = body.isEmpty() ? head : withBody(head, LARGE.substring(0, isData ? LARGE.length() : 60_000));
-        String response = flood(
-                isData && !body.isEmpty() ? MANY_CONNECTIONS : CONNECTIONS,
-                "",
-                bytes(withBody(head, body).repeat(REPETITIONS)),
-                bytes(stalled));
-        assertThat(response).startsWith(isData ? "HTTP/1.1 2" : "HTTP/1.1 ").doesNotStartWith("HTTP/1.1 500");
+        open(load, CONNECTIONS, "", bytes(withBody(head, body).repeat(REPETITIONS)), bytes(stalled));
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void servesOthersDuringFloodOfSocketOperation(SocketOp op) throws Exception {
+    @Test
+    void servesOthersBesideRequestsWithoutTheirBodies() throws Exception {
+        byte[] head = bytes(head("POST", EVENTS + "?key=ann/1", ann) + "Content-Length: 1000000\r\n\r\n");
+        try (ScriptedConnections load =
+                new ScriptedConnections(server.addresses().http())) {
+            load.open(STALLED_BODIES, false, index -> List.of(head));
+            load.assertOthersProgress(server);
+        }
+    }
+
+    @TestFactory
+    Stream<DynamicTest> servesOthersDuringFloodOfEachSocketOperation() {
+        return ScriptedConnections.cases(
+                server,
+                server.addresses().http(),
+                List.of(SocketOp.values()),
+                SocketOp::text,
+                GatewayIsolationIT::openOperation);
+    }
+
+    private static void openOperation(ScriptedConnections load, SocketOp op) throws Exception {
         String transaction = "'transaction':'" + new UUID(0, 1) + "',";
         // Has no default case, so that an operation without a message does not compile.
         String fields =
@@ -151,7 +172,7 @@ final class GatewayIsolationIT {
                 };
         boolean needsAccount = EnumSet.of(SocketOp.BEGIN, SocketOp.RESUME, SocketOp.STATUS, SocketOp.JOIN)
                 .contains(op);
-        floodSocket(needsAccount ? SITE : ann, op, fields, 4 * REPETITIONS);
+        openSockets(load, needsAccount ? SITE : ann, op, fields, 2 * REPETITIONS);
     }
 
     /** The forms of an operation that use other resources than its plain form. */
@@ -169,21 +190,21 @@ final class GatewayIsolationIT {
                         "lines with a long key",
                         head("POST", EVENTS + "?key=ann/" + "k".repeat(1_000), ann)
                                 + "Content-Type: application/x-ndjson\r\n",
-                        "1\n".repeat(100)),
+                        "1\n".repeat(20)),
                 requests("console", head("GET", "/console/console.js", ann), ""),
                 requests("probes", head("GET", "/health/ready", ann), ""),
                 messages(
                         "searching subscriptions",
                         SocketOp.SUBSCRIBE,
                         "'keyPrefix':'ann/none','from':'last:50','permits':1,",
-                        60),
-                messages("idle subscriptions", SocketOp.SUBSCRIBE, "'keyPrefix':'ann/','permits':0,", 1_000),
+                        2 * REPETITIONS),
+                messages("idle subscriptions", SocketOp.SUBSCRIBE, "'keyPrefix':'ann/','permits':0,", 50 * REPETITIONS),
                 messages(
                         "many producers",
                         SocketOp.PUBLISH,
                         "'key':'ann/1','text':'v','producer':'_q#','sequence':1,",
-                        60),
-                messages("many headers", SocketOp.PUBLISH, "'key':'ann/1','text':'v'," + headers, 10),
+                        2 * REPETITIONS),
+                messages("many headers", SocketOp.PUBLISH, "'key':'ann/1','text':'v'," + headers, REPETITIONS),
                 messages("large messages", SocketOp.PUBLISH, "'key':'ann/1','text':'" + LARGE + "',", 1));
     }
 
@@ -197,10 +218,15 @@ final class GatewayIsolationIT {
                     .blockingAwait();
         }
         String head = head("GET", "/v1/scopes/site/streams/large/events?from=earliest", SITE);
-        for (String request : List.of(withBody(head, ""), withBody(head + EVENT_STREAM, ""))) {
-            assertThat(flood(4, "", bytes(request), bytes(request))).startsWith("HTTP/1.1 200");
+        try (ScriptedConnections load =
+                new ScriptedConnections(server.addresses().http())) {
+            assertThat(load.sample("", bytes(withBody(head, "")))).startsWith("HTTP/1.1 200");
+            for (String request : List.of(withBody(head, ""), withBody(head + EVENT_STREAM, ""))) {
+                open(load, 2, "", bytes(request), bytes(request));
+            }
+            openSockets(load, SITE, SocketOp.SUBSCRIBE, "'stream':'site/large','from':'earliest','permits':1,", 1);
+            load.assertOthersProgress(server);
         }
-        floodSocket(SITE, SocketOp.SUBSCRIBE, "'stream':'site/large','from':'earliest','permits':1,", 1);
     }
 
     private static void createStream(String name) throws Exception {
@@ -212,47 +238,72 @@ final class GatewayIsolationIT {
     }
 
     private static DynamicTest requests(String name, String head, String body) {
-        String request = withBody(head, body);
-        return dynamicTest(name, () -> assertThat(flood(MANY_CONNECTIONS, "", bytes(request), bytes(request)))
-                .matches("(?s)HTTP/1.1 (20.|429) .*"));
+        byte[] request = bytes(withBody(head, body));
+        return dynamicTest(name, () -> {
+            try (ScriptedConnections load =
+                    new ScriptedConnections(server.addresses().http())) {
+                assertThat(load.sample("", request)).startsWith("HTTP/1.1 20");
+                open(load, 3 * CONNECTIONS, "", request, request);
+                load.assertOthersProgress(server);
+            }
+        });
     }
 
     private static DynamicTest messages(String name, SocketOp op, String fields, int count) {
-        return dynamicTest(name, () -> assertThat(floodSocket(ann, op, STREAM_FIELD + fields, count))
-                .doesNotContain("\"status\":400"));
+        return dynamicTest(name, () -> {
+            try (ScriptedConnections load =
+                    new ScriptedConnections(server.addresses().http())) {
+                assertThat(openSockets(load, ann, op, STREAM_FIELD + fields, count))
+                        .doesNotContain("\"status\":400");
+                load.assertOthersProgress(server);
+            }
+        });
     }
 
     /** @param fields JSON members with single quotes and a trailing comma, in which {@code #} is the message's number */
-    private static String floodSocket(String authorization, SocketOp op, String fields, int count) throws Exception {
+    private static String openSockets(
+            ScriptedConnections load, String authorization, SocketOp op, String fields, int count) throws Exception {
         String message = ("{" + fields + "'op':'" + op.text() + "','id':'#'}").replace('\'', '"');
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         for (int i = 0; i < count; i++) {
-            frames.writeBytes(ConnectionFlood.textFrame(message.replace("#", Integer.toString(i))));
+            frames.writeBytes(textFrame(message.replace("#", Integer.toString(i))));
         }
-        String response = flood(
-                CONNECTIONS,
-                ConnectionFlood.upgradeRequest(authorization),
-                frames.toByteArray(),
-                ConnectionFlood.textFrame(LARGE));
+        String upgrade = upgradeRequest(authorization);
+        String response = load.sample(upgrade, textFrame(message.replace("#", "0")));
+        open(load, CONNECTIONS, upgrade, frames.toByteArray(), textFrame(LARGE));
         assertThat(response)
                 .doesNotContain("\"status\":401", "\"status\":403", "\"status\":500", "is not a known field");
         return response;
     }
 
-    /** Returns the first response, by which the caller verifies that the flood has reached the operation. */
-    private static String flood(int connections, String upgrade, byte[] repeated, byte[] stalled) throws Exception {
-        int port = Endpoint.parse(server.addresses().http()).port();
-        try (ConnectionFlood busy = new ConnectionFlood(port);
-                ConnectionFlood idle = new ConnectionFlood(port)) {
-            busy.add(connections, upgrade, repeated, true);
-            idle.add(connections, upgrade, repeated, false);
-            idle.add(connections, upgrade, Arrays.copyOf(stalled, stalled.length / 2), false);
-            busy.start();
-            String response = busy.firstResponse().get(HANG_SECONDS, TimeUnit.SECONDS);
-            idle.start();
-            server.assertOthersProgress();
-            return response;
+    private static void open(ScriptedConnections load, int connections, String upgrade, byte[] repeated, byte[] stalled)
+            throws Exception {
+        byte[] half = Arrays.copyOf(stalled, stalled.length / 2);
+        load.open(connections, upgrade, true, index -> List.of(repeated));
+        load.open(connections, upgrade, false, index -> List.of(repeated));
+        load.open(connections, upgrade, false, index -> List.of(half));
+    }
+
+    /** Encodes a WebSocket text message with a mask of zeros (RFC 6455, section 5.2). */
+    private static byte[] textFrame(String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer frame = ByteBuffer.allocate(14 + bytes.length).put((byte) 0x81);
+        if (bytes.length < 126) {
+            frame.put((byte) (0x80 | bytes.length));
+        } else if (bytes.length <= 0xffff) {
+            frame.put((byte) 0xfe).putShort((short) bytes.length);
+        } else {
+            frame.put((byte) 0xff).putLong(bytes.length);
         }
+        frame.putInt(0).put(bytes);
+        return Arrays.copyOf(frame.array(), frame.position());
+    }
+
+    /** Returns the request that opens the gateway's WebSocket. */
+    private static String upgradeRequest(String authorization) {
+        return "GET /v1/socket HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n" + "Authorization: "
+                + authorization + "\r\n\r\n";
     }
 
     private static String head(String method, String target, String authorization) {

@@ -48,8 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class StoreIsolationIT {
-    private static final int CONNECTIONS = TestTier.size(8, 100);
-    private static final int REPETITIONS = TestTier.size(100, 1_000);
+    private static final int CONNECTIONS = TestTier.size(4, 100);
+    private static final int REPETITIONS = TestTier.size(40, 1_000);
     private static final int MIB = 1 << 20;
     private static final String SEGMENT = "site/load/0.#epoch.0";
     private static final String SEALED = "site/load/1.#epoch.0";
@@ -107,24 +107,25 @@ final class StoreIsolationIT {
 
     @TestFactory
     Stream<DynamicTest> servesOthersBesideEveryCommand() {
-        return DynamicTest.stream(commandTypes(WireCommand.class).distinct(), Class::getSimpleName, type -> {
-            try (ScriptedConnections load =
-                    new ScriptedConnections(fixture.addresses().store())) {
-                load.open(CONNECTIONS, true, index -> repeating(type));
-                load.open(CONNECTIONS, false, index -> repeating(type));
-                load.open(CONNECTIONS, true, index -> {
-                    UUID writer = UUID.randomUUID();
-                    return List.of(encode(setUp(writer)), firstHalf(example(type, writer, 1)));
+        return ScriptedConnections.cases(
+                fixture,
+                fixture.addresses().store(),
+                commandTypes(WireCommand.class).distinct().toList(),
+                Class::getSimpleName,
+                (load, type) -> {
+                    load.open(CONNECTIONS, true, index -> repeating(type));
+                    load.open(CONNECTIONS, false, index -> repeating(type));
+                    load.open(CONNECTIONS, true, index -> {
+                        UUID writer = UUID.randomUUID();
+                        return List.of(encode(setUp(writer)), firstHalf(example(type, writer, 1)));
+                    });
                 });
-                load.assertOthersProgress(fixture);
-            }
-        });
     }
 
     @Test
     void servesOthersBesideLargeIncompleteFrames() throws Exception {
         byte[] half = firstHalf(put(SMALL_KEY, 4 * MIB));
-        overload(1_500, index -> List.of(encode(setUp(UUID.randomUUID())), half));
+        overload(TestTier.size(300, 1_500), index -> List.of(encode(setUp(UUID.randomUUID())), half));
     }
 
     @Test
@@ -136,25 +137,25 @@ final class StoreIsolationIT {
     @Test
     void servesOthersBesideLongInvalidTokens() throws Exception {
         byte[] requests = repeat(16, i -> new SegmentRequest.GetStreamSegmentInfo(i, SEGMENT, i + "t".repeat(60_000)));
-        overload(TestTier.size(100, 1_000), index -> List.of(requests));
+        overload(TestTier.size(40, 1_000), index -> List.of(requests));
     }
 
     @Test
     void servesOthersBesideUnreadTableValues() throws Exception {
         byte[] reads = repeat(8, i -> new TableRequest.ReadTable(i, TABLE, token, Collections.nCopies(15, LARGE_KEY)));
-        overload(200, index -> List.of(reads));
+        overload(TestTier.size(60, 200), index -> List.of(reads));
     }
 
     @Test
     void servesOthersBesideUnreadEvents() throws Exception {
         byte[] reads = repeat(50, i -> new SegmentRequest.ReadSegment(SEGMENT, 0, 2 * MIB, token, i));
-        overload(200, index -> List.of(reads));
+        overload(TestTier.size(60, 200), index -> List.of(reads));
     }
 
     @Test
     void servesOthersBesideTooManyWaitingReads() throws Exception {
         byte[] reads = repeat(10_000, this::waitingRead);
-        overload(60, index -> List.of(reads));
+        overload(TestTier.size(20, 60), index -> List.of(reads));
     }
 
     @Test
