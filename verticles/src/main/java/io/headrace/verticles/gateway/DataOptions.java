@@ -22,7 +22,6 @@ public record DataOptions(
         int maxMessageBytes,
         long maxBytesInFlight,
         long maxConnectionBytes,
-
         long pingMillis,
         Set<String> origins,
         InstantSource clock) {
