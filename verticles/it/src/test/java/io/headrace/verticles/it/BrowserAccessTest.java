@@ -317,7 +317,7 @@ final class BrowserAccessTest {
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         String ann = "Bearer " + subjectTicket("slow", "ann", "");
         String bob = "Bearer " + subjectTicket("slow", "bob", "");
-        // At 1 kB/s, whoever is charged for one of these bodies waits for longer than a request may take.
+        // At 1 kB/s, the charge for one of these bodies delays its owner beyond the request timeout.
         for (String caller : List.of(ann, ADMIN, ADMIN, bob)) {
             HttpRequest append = request(STREAM + "/events")
                     .header("Authorization", caller)
