@@ -5,6 +5,7 @@ import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.ProblemException;
+import io.headrace.verticles.net.TurnLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;

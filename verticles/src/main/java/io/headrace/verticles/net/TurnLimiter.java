@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.verticles.gateway;
+package io.headrace.verticles.net;
 
 import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.codecs.flow.BudgetOwner;
@@ -26,7 +26,7 @@ public final class TurnLimiter {
     private final Map<BudgetOwner, RunningTurns> running = new HashMap<>();
 
     /** @param limit the number of concurrent turns, of which one owner gets half */
-    TurnLimiter(Vertx vertx, int limit, long stallMillis) {
+    public TurnLimiter(Vertx vertx, int limit, long stallMillis) {
         this.vertx = vertx;
         this.turns = new ByteBudget(limit);
         this.stallMillis = stallMillis;
