@@ -4,9 +4,12 @@ package io.headrace.verticles.control;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.security.Principal;
+import io.headrace.verticles.net.TurnLimiter;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.netty.channel.Channel;
 import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,6 +27,10 @@ final class CallScheduler {
     /** Reserved for a call that scans every partition, so that an owner runs only two at a time. */
     static final int SCAN_BYTES = 12 << 20;
 
+    // A lookup can return thousands of segments, which are encoded on an event loop that also runs partitions.
+    private static final int LOOKUP_TURNS = 16;
+    private static final long LOOKUP_STALL_MILLIS = 250;
+
     private final ByteBudget requests;
     private final ByteBudget responses;
     private final UnsentBytesLimiter unsent;
@@ -34,6 +41,11 @@ final class CallScheduler {
         this.requests = new ByteBudget(limit);
         this.responses = new ByteBudget(limit);
         this.unsent = new UnsentBytesLimiter(responses);
+    }
+
+    /** Creates the limiter for {@link Reservation#inTurn}. */
+    static TurnLimiter newLookupTurns(Vertx vertx) {
+        return new TurnLimiter(vertx, LOOKUP_TURNS, LOOKUP_STALL_MILLIS);
     }
 
     /** Counts the unsent responses of a new connection. */
@@ -83,6 +95,22 @@ final class CallScheduler {
                         return released.future();
                     })
                     .onComplete(done -> release());
+        }
+
+        /** Runs a lookup in its owner's turn. A node needs none, because its gateway has already made its users take turns. */
+        void inTurn(TurnLimiter turns, Channel connection, Runnable lookup) {
+            if (owner.account().equals(Principal.NODE)) {
+                lookup.run();
+                return;
+            }
+            turns.acquire(connection).onSuccess(end -> {
+                released.future().onComplete(done -> end.run());
+                if (connection.isOpen()) {
+                    lookup.run();
+                } else {
+                    release();
+                }
+            });
         }
 
         /** Returns false if responses that were larger than expected have taken the owner far beyond its share. */

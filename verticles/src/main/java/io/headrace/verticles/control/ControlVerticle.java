@@ -40,6 +40,7 @@ import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.ConnectionLimiter;
 import io.headrace.verticles.net.ListenerTls;
+import io.headrace.verticles.net.TurnLimiter;
 import io.headrace.verticles.quota.AppendStreamCreator;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.quota.QuotaManager;
@@ -110,6 +111,7 @@ public final class ControlVerticle extends VerticleBase {
     private final DelegationTokenIssuer tokenIssuer;
     private final ControlConnectionManager connections;
     private final CallScheduler scheduler;
+    private @Nullable TurnLimiter lookupTurns;
     private final ControlCounters counters = new ControlCounters();
     private final MirrorLagTracker mirrorLags = new MirrorLagTracker();
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
@@ -185,6 +187,7 @@ public final class ControlVerticle extends VerticleBase {
 
     @Override
     public Future<?> start() {
+        lookupTurns = CallScheduler.newLookupTurns(vertx);
         GrpcServer grpc = GrpcServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MAX_MESSAGE_BYTES));
         HttpServer starting = vertx.createHttpServer(tls.configure(
                         new HttpServerOptions()
@@ -532,8 +535,14 @@ public final class ControlVerticle extends VerticleBase {
                 && !responder.action.operation().isPublic()) {
             int listBytes =
                     request instanceof TableSegmentsRequest ? CallScheduler.SCAN_BYTES : CallScheduler.LIST_BYTES;
-            responder.memory.whenListFits(
+            Runnable call = () -> responder.memory.whenListFits(
                     responder.connection, listBytes, () -> invoke(procedure, request, caller, responder));
+            // Changes wait for the log instead of using CPU, so turns would only lower their throughput.
+            if (procedure.name().startsWith("get")) {
+                responder.memory.inTurn(Objects.requireNonNull(lookupTurns), responder.connection, call);
+            } else {
+                call.run();
+            }
         } else {
             invoke(procedure, request, caller, responder);
         }
