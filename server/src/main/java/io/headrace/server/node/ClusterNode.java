@@ -17,18 +17,13 @@ import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
-import io.headrace.server.debug.DoctorRoute;
 import io.headrace.server.health.BookieHealth;
 import io.headrace.server.health.ClusterMonitor;
 import io.headrace.server.health.ClusterProblems;
 import io.headrace.server.health.HealthReporter;
 import io.headrace.server.health.NodeConditionMonitor;
-import io.headrace.server.integrity.CheckpointVerificationService;
-import io.headrace.server.integrity.ChunkVerificationClient;
-import io.headrace.server.integrity.EventVerifier;
 import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.ScrubPositions;
-import io.headrace.server.integrity.Scrubber;
 import io.headrace.server.membership.ClusterMembership;
 import io.headrace.server.membership.ClusterState;
 import io.headrace.server.membership.FormatUpgrader;
@@ -81,7 +76,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,9 +91,6 @@ import org.slf4j.LoggerFactory;
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
 
-    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
-    private static final int BACKPRESSURE_CHECK_MILLIS = 50;
     private static final int PARTITION_CHECK_MILLIS = 1_000;
 
     /** If the lost machine also led ZooKeeper, the session timeout starts again after the election. */
@@ -196,7 +187,7 @@ public final class ClusterNode {
         ClusteredVertx.JoinResult joined = startEventLoops(self.node(), all.state, applications);
         Vertx vertx = joined.vertx();
         FencingNotifier fenced = new FencingNotifier();
-        PartitionHost host = startHost(vertx, fenced);
+        PartitionHost host = ServerAssembly.startHost(settings, started, vertx, HostOptions.CLUSTER, fenced::onFenced);
         NodePartitions partitions = new NodePartitions(
                 settings,
                 new PartitionOpener(
@@ -210,12 +201,11 @@ public final class ClusterNode {
                 all.streams,
                 startFormatUpgrader(self, registry, all.state, logs, checkpoints)::writableLevel,
                 storage.watchSpace(data, logs));
-        NodeMetrics metrics = new NodeMetrics();
-        CommandBus<?, ?> bus = startCommandBuses(vertx, self.node(), all, metrics);
+        CommandBuses buses = startCommandBuses(vertx, self.node(), all);
         TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
         FailureDetectorVerticle detector = new FailureDetectorVerticle(
-                self.node(), sessionMillis + SESSION_EXPIRY_MARGIN_MILLIS, bus, probe, registry::evict);
-        Await.result("starting the failure detector", vertx.deployVerticle(detector), STARTUP_TIMEOUT);
+                self.node(), sessionMillis + SESSION_EXPIRY_MARGIN_MILLIS, buses.segments, probe, registry::evict);
+        Await.result("starting the failure detector", vertx.deployVerticle(detector), ServerAssembly.STARTUP_TIMEOUT);
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
         PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
@@ -228,52 +218,44 @@ public final class ClusterNode {
                 self.node(), host, logs.prober(), disk, tier2.claim().orElseThrow(), checkpoints);
         scheduleConditionCheck(vertx, keeper, condition);
 
-        WireNode wire = listeners.createWireNode(all.segments, all.streams);
+        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);
+        ServerAssembly server = new ServerAssembly(
+                settings,
+                started,
+                security,
+                listeners,
+                new ServerAssembly.Core(vertx, host, all.segments, all.streams, logs::stats, checkpoints, tier2),
+                Optional.empty(),
+                Optional.of(monitor));
+        WireNode wire = server.wire();
         wire.setTransitPolicy(
                 new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
         wire.setSessionRenewalCondition(
                 () -> registry.isConnected() && all.state.view().featureLevel().supports(FeatureLevel.SESSION_LEASES));
         WriteRateController rate = new WriteRateController(PartitionMemory.tailCacheBytes(settings), System.nanoTime());
-        vertx.setPeriodic(BACKPRESSURE_CHECK_MILLIS, id -> {
+        vertx.setPeriodic(ServerAssembly.BACKPRESSURE_CHECK_MILLIS, id -> {
             wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace));
             wire.setAppendRateLimit(rate.update(tier2.flushProgress(), System.nanoTime()));
         });
-        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);
-        HealthReporter health =
-                new HealthReporter(host, wire.counters(), Optional.empty(), tier2, Optional.of(monitor));
-        health.watch(checkpoints);
+        HealthReporter health = server.health();
         monitor.reportProblems(health::reportedProblems);
         BookieHealth bookies =
                 new BookieHealth(logs, settings.get(Settings.BOOKIES).ensemble());
         health.addSource(bookies::problems);
         health.addSource(condition::problems);
+        NodeMetrics metrics = server.metrics();
         metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);
-        health.addSource(security.certificates()::problems);
-        metrics.metrics().add(security.certificates()::addTo);
-        metrics.addHealth(health);
-        metrics.addPartitions(host);
-        metrics.addLogs(logs::stats);
         metrics.addCompression("log", logs.compression().policy());
-        metrics.addStore(wire.counters());
-        metrics.addStorage(tier2);
-        metrics.addCluster(monitor);
-        ChunkVerificationClient chunkChecks = new ChunkVerificationClient(all.segments, partitions.segmentsNames());
-        Scrubber scrubber = started.add(
-                "scrubber",
-                Scrubber.start(
-                        settings, host, chunkChecks, checkpoints, ScrubPositions.inCluster(logs.scrubPositions())),
-                Scrubber::close);
-        metrics.metrics().add(scrubber::addTo);
-        IntegrityRoutes integrity = new IntegrityRoutes(
-                chunkChecks,
-                new EventVerifier(
-                        chunkChecks,
-                        all.streams,
-                        () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION)),
-                CheckpointVerificationService.start(vertx, checkpoints, self.node(), all.state::ownerOf),
-                partitions.streamsNames());
-        NodeInfo nodeInfo = startListeners(joined, self.node(), all, wire, health, metrics, integrity)
+        metrics.addBus(buses.segments);
+        metrics.addBus(buses.streams);
+
+        IntegrityRoutes integrity = server.startVerification(
+                ScrubPositions.inCluster(logs.scrubPositions()),
+                self.node(),
+                all.state::ownerOf,
+                () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
+        NodeInfo nodeInfo = startListeners(joined, self.node(), all, server, integrity)
                 .withHazelcast(applications.map(ApplicationBus::advertised));
 
         membership.announce(registry, nodeInfo);
@@ -292,11 +274,7 @@ public final class ClusterNode {
         ClusterMembership.awaitServing(self.node(), all.state, partitions, host, awaitsBalance);
         LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
         advertised.check(vertx);
-        return new ServerAddresses(
-                (security.advertisesTls() ? "tls://" : "") + nodeInfo.controller(),
-                nodeInfo.store().toString(),
-                nodeInfo.http().toString(),
-                security.readyFields());
+        return server.addresses(nodeInfo.controller(), nodeInfo.store(), nodeInfo.http());
     }
 
     private FormatUpgrader startFormatUpgrader(
@@ -334,16 +312,13 @@ public final class ClusterNode {
             ClusteredVertx.JoinResult joined,
             String id,
             AllPartitions all,
-            WireNode wire,
-            HealthReporter health,
-            NodeMetrics metrics,
+            ServerAssembly server,
             IntegrityRoutes integrity)
             throws InterruptedException {
         Vertx vertx = joined.vertx();
-        int storePort = roles.contains(Role.STORE) ? listeners.startStore(vertx, wire, Server.eventLoops(settings)) : 0;
-        int controllerPort = roles.contains(Role.CONTROLLER) ? startController(vertx, all, metrics) : 0;
-        int httpPort = listeners.startHttp(
-                health::report, metrics.metrics(), gatewayRoutes(vertx, id, all, controllerPort, metrics, integrity));
+        int storePort = roles.contains(Role.STORE) ? server.startStore() : 0;
+        int controllerPort = roles.contains(Role.CONTROLLER) ? startController(server, all) : 0;
+        int httpPort = server.startHttp(gatewayRoutes(vertx, id, all, controllerPort, server, integrity));
         NodeInfo node = new NodeInfo(
                 id,
                 roles.contains(Role.STORE) ? advertised.store(storePort) : disabledEndpoint(),
@@ -355,9 +330,8 @@ public final class ClusterNode {
         return listeners.withInternalAddresses(node, storePort, httpPort);
     }
 
-    private int startController(Vertx vertx, AllPartitions all, NodeMetrics metrics) throws InterruptedException {
-        ControlVerticle control = listeners.startController(vertx, all.streams, all.segments, all.state);
-        metrics.addController(control.counters(), control.mirrorLags());
+    private int startController(ServerAssembly server, AllPartitions all) throws InterruptedException {
+        ControlVerticle control = server.startController(all.state);
         control.setEventWalkCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
         control.setHistoryCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.HISTORY_EXPIRY));
         control.setProblemSource(() -> {
@@ -378,7 +352,7 @@ public final class ClusterNode {
             String node,
             AllPartitions all,
             int controllerPort,
-            NodeMetrics metrics,
+            ServerAssembly server,
             IntegrityRoutes integrity)
             throws InterruptedException {
         boolean isGateway = roles.contains(Role.GATEWAY);
@@ -391,24 +365,19 @@ public final class ClusterNode {
                         : listenerConfig.localControllerUri(controllerPort, security.advertisesTls()),
                 () -> all.state.view().nodes().values());
         if (controllerPort != 0) {
-            listeners.superviseReaderGroups(vertx, all.streams, client, metrics.metrics());
+            server.superviseReaderGroups(client);
         }
         if (!isGateway) {
             return router -> {};
         }
         gatewayClient = Optional.of(client);
-        Listeners.Routes routes = listeners.gatewayRoutes(client, all.streams);
-        DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, List::of);
-        return router -> {
-            routes.mount(router);
+        return server.gatewayRoutes(client, integrity, List::of, router -> {
             router.auth()
                     .setRevocationCondition(
                             () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
-            integrity.mount(router);
             NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::view, security);
-            doctor.mount(router);
             WeightRoute.mount(router, listeners.gatewayVertx(), zooKeeper);
-        };
+        });
     }
 
     /** Returns the placeholder address for a listener that this node does not run. */
@@ -457,29 +426,15 @@ public final class ClusterNode {
                                 listener,
                                 certificate.map(cert -> new ClusteredVertx.TlsConfig(cert.keyManager(), cert.caFile())),
                                 applications.map(ApplicationBus::directory)),
-                        STARTUP_TIMEOUT),
-                j -> Await.stopped("shutdown", j.vertx().close(), SHUTDOWN_TIMEOUT));
+                        ServerAssembly.STARTUP_TIMEOUT),
+                j -> Await.stopped("shutdown", j.vertx().close(), ServerAssembly.SHUTDOWN_TIMEOUT));
         joined.vertx().exceptionHandler(FatalErrorHandler::handleClustered);
         return joined;
     }
 
-    private PartitionHost startHost(Vertx vertx, FencingNotifier fenced) throws InterruptedException {
-        return started.add(
-                "partitions",
-                Await.result(
-                        "starting event loops",
-                        PartitionHost.start(
-                                vertx,
-                                Server.eventLoops(settings),
-                                HostOptions.CLUSTER,
-                                (name, cause) -> fenced.onFenced(name)),
-                        STARTUP_TIMEOUT),
-                h -> Await.stopped("shutdown", h.close(), SHUTDOWN_TIMEOUT));
-    }
+    private record CommandBuses(CommandBus<?, ?> segments, CommandBus<?, ?> streams) {}
 
-    /** Starts the buses for both partition kinds and returns the one for segments. */
-    private static CommandBus<?, ?> startCommandBuses(
-            Vertx vertx, String nodeId, AllPartitions all, NodeMetrics metrics) {
+    private static CommandBuses startCommandBuses(Vertx vertx, String nodeId, AllPartitions all) {
         CommandBus<SegmentCommand, SegmentReply> toSegments = new CommandBus<>(
                 vertx,
                 "segments",
@@ -500,9 +455,7 @@ public final class ClusterNode {
                 StreamCommandGate.check(command, () -> all.state.view().featureLevel()));
         all.streams.setRemoteTransport(toStreams);
         toStreams.listen(nodeId, all.streams);
-        metrics.addBus(toSegments);
-        metrics.addBus(toStreams);
-        return toSegments;
+        return new CommandBuses(toSegments, toStreams);
     }
 
     private LoadBalancerVerticle startBalancer(
@@ -519,7 +472,7 @@ public final class ClusterNode {
                 settings.get(Settings.BALANCE_INTERVAL),
                 new NodeLoadSampler(nodeId, host)::sample,
                 coordinator);
-        Await.result("starting the load balancer", vertx.deployVerticle(balancer), STARTUP_TIMEOUT);
+        Await.result("starting the load balancer", vertx.deployVerticle(balancer), ServerAssembly.STARTUP_TIMEOUT);
         return balancer;
     }
 

@@ -18,15 +18,9 @@ import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
-import io.headrace.server.debug.DoctorRoute;
 import io.headrace.server.health.HealthReporter;
-import io.headrace.server.integrity.CheckpointVerificationService;
-import io.headrace.server.integrity.ChunkVerificationClient;
-import io.headrace.server.integrity.EventVerifier;
 import io.headrace.server.integrity.IntegrityRoutes;
 import io.headrace.server.integrity.ScrubPositions;
-import io.headrace.server.integrity.Scrubber;
-import io.headrace.server.monitor.NodeMetrics;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.partition.PartitionMemory;
@@ -68,15 +62,8 @@ import org.slf4j.LoggerFactory;
 public final class StandaloneServer {
     private static final Logger LOG = LoggerFactory.getLogger(StandaloneServer.class);
 
-    private static final Duration EVENT_LOOP_START_TIMEOUT = Duration.ofSeconds(60);
-
     /** Recovery is normally fast, but on a busy disk each sync can take seconds. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(5);
-
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
-
-    /** Interval for checking whether writers must be paused. */
-    private static final int BACKPRESSURE_CHECK_MILLIS = 50;
 
     private StandaloneServer() {}
 
@@ -130,7 +117,7 @@ public final class StandaloneServer {
         Vertx vertx = started.add(
                 "event loops",
                 createVertx(settings, ports),
-                v -> Await.stopped("shutdown", v.close(), SHUTDOWN_TIMEOUT));
+                v -> Await.stopped("shutdown", v.close(), ServerAssembly.SHUTDOWN_TIMEOUT));
         RocksCheckpointStore checkpoints = started.add(
                 "rows",
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
@@ -141,8 +128,12 @@ public final class StandaloneServer {
                         "checkpoint copies", tier2.createReplicator(chunks, counts), CheckpointReplicator::close)));
 
         Vertx gatewayVertx = Listeners.createGatewayVertx(settings, started, ports);
-        PartitionHost host = started.add(
-                "partitions", startHost(settings, vertx), h -> Await.stopped("shutdown", h.close(), SHUTDOWN_TIMEOUT));
+        PartitionHost host = ServerAssembly.startHost(
+                settings,
+                started,
+                vertx,
+                HostOptions.DEFAULT,
+                name -> FatalErrorHandler.haltForRestart("another process has taken over " + name));
         checkpoints
                 .replicator()
                 .ifPresent(replicator -> started.add(
@@ -169,49 +160,34 @@ public final class StandaloneServer {
         ServerSecurity security = started.add(
                 "access control", ServerSecurity.of(settings, listenerConfig, data.path()), ServerSecurity::close);
         Listeners listeners = new Listeners(settings, listenerConfig, started, ports, security, gatewayVertx);
-        WireNode node = listeners.createWireNode(segments, streams);
+        ServerAssembly server = new ServerAssembly(
+                settings,
+                started,
+                security,
+                listeners,
+                new ServerAssembly.Core(vertx, host, segments, streams, journal.logs()::stats, checkpoints, tier2),
+                Optional.of(journal),
+                Optional.empty());
+        WireNode node = server.wire();
         disk.setListener(lowOnSpace -> onDiskSpaceChanged(node, lowOnSpace, disk));
         vertx.setPeriodic(
-                BACKPRESSURE_CHECK_MILLIS,
+                ServerAssembly.BACKPRESSURE_CHECK_MILLIS,
                 id -> node.setWritesPaused(
                         tier2.shouldPauseWriters(() -> journal.shortage().isPresent())));
-        int storePort = listeners.startStore(vertx, node, Server.eventLoops(settings));
+        int storePort = server.startStore();
         AdvertisedAddresses advertised = new AdvertisedAddresses(listenerConfig);
         Endpoint store = advertised.store(storePort);
         EndpointDirectory directory = EndpointDirectory.of(
                 listenerConfig.of(Settings.ADVERTISED_CONTROLLER, settings.get(Settings.CONTROLLER_PORT)), store);
-        ControlVerticle control = listeners.startController(vertx, streams, segments, directory);
+        ControlVerticle control = server.startController(directory);
         int controllerPort = control.port();
-        HealthReporter health =
-                new HealthReporter(host, node.counters(), Optional.of(journal), tier2, Optional.empty());
-        NodeMetrics metrics = new NodeMetrics();
-        health.watch(checkpoints);
+        HealthReporter health = server.health();
         control.setProblemSource(health::reportedProblems);
-        health.addSource(security.certificates()::problems);
-        metrics.metrics().add(security.certificates()::addTo);
-        metrics.addHealth(health);
-        metrics.addPartitions(host);
-        metrics.addLogs(journal.logs()::stats);
-        metrics.addDisk(disk);
-        metrics.addStore(node.counters());
-        metrics.addController(control.counters(), control.mirrorLags());
-        metrics.addStorage(tier2);
-        ChunkVerificationClient chunkChecks = new ChunkVerificationClient(segments, partitions.segmentsNames());
-        Scrubber scrubber = started.add(
-                "scrubber",
-                Scrubber.start(settings, host, chunkChecks, checkpoints, ScrubPositions.inDirectory(data.path())),
-                Scrubber::close);
-        metrics.metrics().add(scrubber::addTo);
-        IntegrityRoutes integrity = new IntegrityRoutes(
-                chunkChecks,
-                new EventVerifier(chunkChecks, streams, () -> true),
-                CheckpointVerificationService.start(vertx, checkpoints, "local", partition -> "local"),
-                partitions.streamsNames());
+        IntegrityRoutes integrity = server.startVerification(
+                ScrubPositions.inDirectory(data.path()), "local", partition -> "local", () -> true);
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()), List::of);
-        listeners.superviseReaderGroups(vertx, streams, client, metrics.metrics());
-        Listeners.Routes gateway = listeners.gatewayRoutes(client, streams);
-        DoctorRoute doctor = new DoctorRoute(listeners.gatewayVertx(), settings, health::reportedProblems);
+        server.superviseReaderGroups(client);
         StorageCompactor compactor = started.add(
                 "compactor",
                 new StorageCompactor(
@@ -222,23 +198,20 @@ public final class StandaloneServer {
                         new PartitionEraser(segments, streams, checkpoints),
                         health::problems),
                 StorageCompactor::close);
-        int httpPort = listeners.startHttp(health::report, metrics.metrics(), router -> {
-            gateway.mount(router);
-            integrity.mount(router);
-            IntegrityRoutes.mountCompaction(router, compactor);
-            doctor.mount(router);
-        });
+        int httpPort = server.startHttp(server.gatewayRoutes(
+                client,
+                integrity,
+                health::reportedProblems,
+                router -> IntegrityRoutes.mountCompaction(router, compactor)));
+
         opener.awaitServing(RECOVERY_TIMEOUT);
         tier2.awaitIdentity();
         tier2.retainedFiles().ifPresent(RetainedFileManager::start);
         ports.startAccepting();
         health.markStarted();
         LOG.info("Server started with data directory {}", data.path());
-        ServerAddresses addresses = new ServerAddresses(
-                (security.advertisesTls() ? "tls://" : "") + advertised.controller(controllerPort),
-                store.toString(),
-                advertised.http(httpPort).toString(),
-                security.readyFields());
+        ServerAddresses addresses =
+                server.addresses(advertised.controller(controllerPort), store, advertised.http(httpPort));
         advertised.check(vertx);
         return addresses;
     }
@@ -269,16 +242,5 @@ public final class StandaloneServer {
         Vertx vertx = ports.createVertx(Server.vertxOptions(settings));
         vertx.exceptionHandler(cause -> FatalErrorHandler.handle("an event loop", cause));
         return vertx;
-    }
-
-    private static PartitionHost startHost(Settings settings, Vertx vertx) throws InterruptedException {
-        return Await.result(
-                "starting event loops",
-                PartitionHost.start(
-                        vertx,
-                        Server.eventLoops(settings),
-                        HostOptions.DEFAULT,
-                        (name, cause) -> FatalErrorHandler.haltForRestart("another process has taken over " + name)),
-                EVENT_LOOP_START_TIMEOUT);
     }
 }

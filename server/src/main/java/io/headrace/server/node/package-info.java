@@ -1,8 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Server wiring: {@code StandaloneServer} runs a standalone server and {@code ClusterNode} a cluster member. Both are built
- * from {@code Listeners} and the components in the sibling packages, which do not depend on this one.
+ * Server wiring: {@code StandaloneServer} runs a standalone server and {@code ClusterNode} a cluster member. Each opens its
+ * storage and partitions, and {@code ServerAssembly} adds everything that both have in common. The components are in the sibling
+ * packages, which do not depend on this one.
  *
  * <p><b>Startup.</b> A standalone server runs its storage in-process and owns all partitions. A cluster node discovers
  * bookies and other nodes through ZooKeeper, and owns the partitions that placement assigns to it. Once all partitions
