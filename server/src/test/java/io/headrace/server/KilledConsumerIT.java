@@ -25,7 +25,7 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.testkit.process.RestartableServer;
 import io.headrace.testkit.process.ServerProcess;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.functions.Predicate;

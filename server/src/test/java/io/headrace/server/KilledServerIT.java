@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;

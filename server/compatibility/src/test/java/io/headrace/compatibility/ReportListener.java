@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

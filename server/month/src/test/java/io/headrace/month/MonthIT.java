@@ -2,7 +2,7 @@
 package io.headrace.month;
 
 import io.headrace.testkit.runner.Prerequisites;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;

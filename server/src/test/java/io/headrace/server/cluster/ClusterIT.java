@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.testkit.process.ClusterSpec;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
 import java.util.ArrayList;

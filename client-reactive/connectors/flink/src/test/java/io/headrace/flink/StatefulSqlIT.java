@@ -2,7 +2,7 @@
 package io.headrace.flink;
 
 import io.headrace.connector.ScalingHistory;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.flink.table.api.EnvironmentSettings;

@@ -8,7 +8,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.connector.ScalingHistory;
 import io.headrace.connector.SecondBoundary;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

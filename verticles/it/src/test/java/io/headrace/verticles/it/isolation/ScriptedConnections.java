@@ -3,7 +3,7 @@ package io.headrace.verticles.it.isolation;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -17,7 +17,7 @@ import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.server.StoreClient;
-import io.headrace.testkit.tier.TestTier;
+import io.headrace.testkit.runner.TestTier;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.testkit.tier;
+package io.headrace.testkit.runner;
 
 /** The test tier that Maven is running. Tests tagged {@code scaled} use it to size their workload. */
 public enum TestTier {
