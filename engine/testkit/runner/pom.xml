@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-test-runner</artifactId>
   <name>Headrace test runner support</name>
-  <description>Hang detection and time reports for the tests of all modules, including those that the test kit depends on.</description>
+  <description>Tiers, seeds, hang detection and time reports for the tests of all modules, including those that the test kit depends on.</description>
 
   <dependencies>
     <dependency>

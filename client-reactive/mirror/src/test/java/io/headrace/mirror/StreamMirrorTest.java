@@ -16,6 +16,8 @@ import io.headrace.mirror.endpoint.ByteRangeReader;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.mirror.endpoint.StreamEpoch;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
@@ -27,6 +29,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,25 +37,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Mirrors a stream between two in-memory archives while messages to the target are dropped, delayed and duplicated. */
 final class StreamMirrorTest {
     private static final StreamName STREAM = new StreamName("shop", "orders");
-    private static final int SEEDS = 400;
 
     private static final MirrorListener NO_OP_LISTENER = new MirrorListener() {};
 
     private final List<Callable<Object>> late = new ArrayList<>();
 
     @Test
-    void keepsTargetConsistentUnderFaults() throws Exception {
-        for (int seed = 0; seed < SEEDS; seed++) {
-            try {
-                run(new Random(seed));
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed, e);
-            }
-        }
+    @Seeded
+    void keepsTargetConsistentUnderFaults() {
+        Seeds.run(8, 400, seed -> run(new Random(seed)));
     }
 
     /** Archive calls complete synchronously, so recursing over the epochs would overflow the stack. */
     @Test
+    @Tag("long")
     void handlesThousandsOfEpochs() {
         int epochs = 2_000;
         MirrorTarget origin = archive();

@@ -9,6 +9,8 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.spi.GeneratedStream.Cut;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +23,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ReadFrontierTest {
-    private static final int SEEDS = 500;
 
     /** A reader that keeps a position as the client does, and that can be restarted from it. */
     private static final class Reader {
@@ -96,14 +97,9 @@ final class ReadFrontierTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    @Seeded
     void readsEveryEventOnceInKeyOrderOrReportsItLost(boolean isBounded, boolean isTruncated) {
-        for (int seed = 0; seed < SEEDS; seed++) {
-            try {
-                run(new Random(seed), isBounded, isTruncated);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed, e);
-            }
-        }
+        Seeds.run(40, 500, seed -> run(new Random(seed), isBounded, isTruncated));
     }
 
     private static void run(Random random, boolean isBounded, boolean isTruncated) {

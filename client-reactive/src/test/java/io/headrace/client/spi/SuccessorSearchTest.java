@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.testkit.runner.TestTier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class SuccessorSearchTest {
@@ -50,8 +52,9 @@ final class SuccessorSearchTest {
      * is still being read.
      */
     @Test
+    @Tag("scaled")
     void looksUpEachSegmentOnce() {
-        int merged = 1_000;
+        int merged = TestTier.size(100, 1_000, 1_000);
         Set<Long> known = new TreeSet<>();
         for (int i = 0; i < merged; i++) {
             long read = SegmentName.id(1, 2 * i);

@@ -3,6 +3,8 @@ package io.headrace.codecs.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,8 +94,9 @@ final class OwnerSharesTest {
     }
 
     @Test
+    @Seeded
     void grantsEveryRequestInOwnerOrderWithinLimit() {
-        for (int seed = 0; seed < 200; seed++) {
+        Seeds.run(20, 200, seed -> {
             Random random = new Random(seed);
             List<ByteBudget> owners = List.of(ann, bob, other, budget);
             int[] lastGranted = new int[owners.size()];
@@ -117,9 +120,9 @@ final class OwnerSharesTest {
                     outstanding--;
                 }
             }
-            assertThat(outstanding).as("requests left with seed %d", seed).isZero();
+            assertThat(outstanding).as("requests left").isZero();
             assertThat(budget.inFlight()).isZero();
             assertThat(budget.usageByOwner()).isEmpty();
-        }
+        });
     }
 }

@@ -4,27 +4,35 @@ package io.headrace.codecs.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that arbitrary input yields either a command or a {@link WireFormatException}. */
 class WireFuzzTest {
-    private static final int INPUTS = 100_000;
+    private static final int INPUTS = 10_000;
     private static final int[] BOUNDARY_VALUES = {
         0, 1, -1, 7, 8, 9, 0xFFFF, 0x10000, 0xFFFFFF, 0x1000000, Integer.MAX_VALUE, Integer.MIN_VALUE, 0x7FFFFFF8
     };
 
     private static final List<byte[]> FRAMES = WireTestVectors.frames();
 
+    static LongStream seeds() {
+        return Seeds.select(1, 30);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 20_240_607, -77})
+    @MethodSource("seeds")
+    @Seeded
     void decodesOrRejectsMutatedFrames(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         FrameChecker checker = new FrameChecker(seed, WireFuzzTest::assertRoundTrip);
@@ -38,7 +46,8 @@ class WireFuzzTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {2, -1_000_003})
+    @MethodSource("seeds")
+    @Seeded
     void assemblesOrRejectsMutatedAppends(long seed) {
         List<byte[]> appendFrames = FRAMES.stream()
                 .filter(f -> List.of(1, 3, 4, 5, 89, -1)

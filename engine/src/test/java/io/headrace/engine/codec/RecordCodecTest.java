@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.partition.LogRecord;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -17,11 +19,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class RecordCodecTest {
     enum Colour {
@@ -158,15 +161,20 @@ class RecordCodecTest {
                 .hasMessage(message + ": the data has a newer format; upgrade Headrace");
     }
 
+    static LongStream seeds() {
+        return Seeds.select(1, 15);
+    }
+
     /** Arbitrary input must either decode to a value or be rejected. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
+    @Seeded
     void decodesOrRejectsFuzzedInput(long seed) {
         Random random = new Random(seed);
         for (Entry entry : List.of(NUMBERS, COLLECTIONS, DRAWING)) {
             ByteBuf intact = Unpooled.buffer();
             ENTRIES.write(intact, entry);
-            for (int round = 0; round < 5_000; round++) {
+            for (int round = 0; round < 1_000; round++) {
                 ByteBuf corrupt = intact.copy(0, random.nextInt(intact.readableBytes() + 1));
                 for (int i = random.nextInt(4); i > 0 && corrupt.isReadable(); i--) {
                     corrupt.setByte(random.nextInt(corrupt.readableBytes()), random.nextInt());

@@ -10,6 +10,8 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.log.Epochs;
 import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
@@ -26,7 +28,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -270,14 +272,15 @@ final class ChunkRecoveryTest {
         assertThat(checkpoint.state().inline().bytes()).isEqualTo(150);
     }
 
-    static IntStream seeds() {
-        return IntStream.range(0, 24);
+    static LongStream seeds() {
+        return Seeds.select(2, 24);
     }
 
     /** Odd seeds add transactions and end without a flush, so some of their data is lost. */
     @ParameterizedTest
     @MethodSource("seeds")
-    void recoversOnlyWholeAcknowledgedEventsOfRandomHistory(int seed) {
+    @Seeded
+    void recoversOnlyWholeAcknowledgedEventsOfRandomHistory(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         boolean isComplete = seed % 2 == 0;
         Set<Integer> boundaries = new HashSet<>(Set.of(0, 100));

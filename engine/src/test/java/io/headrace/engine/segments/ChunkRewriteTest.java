@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.segments.tier.InlineLimits;
 import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import java.io.IOException;
@@ -15,13 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the erasure of truncated data from chunks while appends, merges, truncations and crashes interrupt it. */
 class ChunkRewriteTest {
@@ -49,15 +53,20 @@ class ChunkRewriteTest {
         storage.close();
     }
 
+    static LongStream seeds() {
+        return Seeds.select(1, 5);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5})
-    void erasesTruncatedBytesAndKeepsAllOthers(int seed) throws IOException {
+    @MethodSource("seeds")
+    @Seeded
+    void erasesTruncatedBytesAndKeepsAllOthers(long seed) throws IOException {
         Random random = new Random(seed);
-        if (seed > 3) {
+        if (seed % 5 < 2) {
             partition.inlineLimits = new InlineLimits(60_000, 100_000, 1 << 20);
             restart();
         }
-        for (int round = 0; round < 25; round++) {
+        for (int round = 0; round < TestTier.size(10, 25, 25); round++) {
             for (int i = random.nextInt(4); i >= 0; i--) {
                 write(random);
             }

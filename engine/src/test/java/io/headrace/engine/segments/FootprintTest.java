@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FootprintTest {
     @ParameterizedTest
     @ValueSource(ints = {10_000, 100_000})
+    @Tag("long")
     void measuresSegmentFootprint(int count) {
         long before = usedHeap();
         SegmentsState state = new SegmentsState(1L << 40);
@@ -49,6 +51,7 @@ class FootprintTest {
 
     @ParameterizedTest
     @CsvSource({"100000, 16", "100000, 0"})
+    @Tag("long")
     void measuresTableEntryFootprint(int count, int keyLength) {
         long before = usedHeap();
         SegmentsState state = new SegmentsState(1L << 40);

@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +55,7 @@ class FullDiskTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("long")
     void throttlesTableWritesButNotAppends(boolean keysAreReadFromDisk) {
         try (SegmentsTestRig rig = new SegmentsTestRig(OPTIONS)) {
             rig.log.rowCacheDisabled = keysAreReadFromDisk;

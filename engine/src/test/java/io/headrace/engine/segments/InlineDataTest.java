@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -220,6 +221,7 @@ class InlineDataTest {
     }
 
     @Test
+    @Tag("long")
     void keepsRowsWhileSpillFails() throws IOException {
         flushSlowly(16, 16_000);
         Path away = Files.move(directory.resolve("storage"), directory.resolve("away"));

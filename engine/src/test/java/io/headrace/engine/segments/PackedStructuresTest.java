@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.state.Varint;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -14,16 +16,23 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the packed data structures with equivalent standard collections. */
 class PackedStructuresTest {
 
+    static LongStream seeds() {
+        return Seeds.select(1, 3);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void storesAttributesLikeHashMap(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void storesAttributesLikeHashMap(long seed) {
         Random random = new Random(seed);
         AttributeTable attributes = new AttributeTable();
         Map<UUID, Long> model = new HashMap<>();
@@ -48,8 +57,9 @@ class PackedStructuresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void tracksOldestReferencedFrame(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void tracksOldestReferencedFrame(long seed) {
         Random random = new Random(seed);
         FrameUsageTracker usage = new FrameUsageTracker();
         TreeMap<Long, Integer> model = new TreeMap<>();

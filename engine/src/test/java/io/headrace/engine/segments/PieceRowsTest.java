@@ -9,14 +9,18 @@ import io.headrace.engine.state.ByteMap;
 import io.headrace.engine.state.ByteScan;
 import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.state.NotInMemory;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBufUtil;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that long piece lists round-trip through rows with bounded work per turn. */
@@ -86,9 +90,14 @@ class PieceRowsTest {
         assertThat(PieceRows.allPagesWritten(found)).isTrue();
     }
 
+    static LongStream seeds() {
+        return Seeds.select(1, 4);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4})
-    void roundTripsRandomChanges(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void roundTripsRandomChanges(long seed) {
         Random random = new Random(seed);
         Random writeRandom = new Random(-seed);
         for (int step = 0; step < 1_500; step++) {

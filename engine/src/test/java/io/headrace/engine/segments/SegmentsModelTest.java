@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.segments.SegmentsModel.ModelSegment;
 import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,10 +16,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs random commands, log stalls, checkpoints, crashes and handovers against a {@link SegmentsModel}. Verifies every reply,
@@ -42,9 +45,14 @@ class SegmentsModelTest {
     private Random random = new Random(0);
     private SegmentsTestRig rig = new SegmentsTestRig();
 
+    static LongStream seeds() {
+        return Seeds.select(1, 8);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void matchesReferenceModel(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void matchesReferenceModel(long seed) {
         random = new Random(seed);
         rig.close();
         rig = new SegmentsTestRig(new PartitionOptions(1024, 8 << 20, 2 << 20, 100_000, 200));
@@ -53,7 +61,7 @@ class SegmentsModelTest {
             try {
                 step();
             } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError("seed " + seed + ", step " + step, e);
+                throw new AssertionError("step " + step, e);
             }
         }
         checkFullState();

@@ -10,6 +10,8 @@ import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
 import io.headrace.engine.tables.TableKey;
 import io.headrace.engine.tables.TableReply;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -19,10 +21,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs random table commands, log stalls, checkpoints, crashes and handovers against a {@link TableModel}. Verifies
@@ -47,9 +50,14 @@ class TableModelTest {
     private Random random = new Random(0);
     private SegmentsTestRig rig = new SegmentsTestRig();
 
+    static LongStream seeds() {
+        return Seeds.select(1, 4);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4})
-    void matchesReferenceModel(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void matchesReferenceModel(long seed) {
         random = new Random(seed);
         rig.close();
         rig = new SegmentsTestRig(new PartitionOptions(1024, 8 << 20, 2 << 20, 300_000, 200));
@@ -58,7 +66,7 @@ class TableModelTest {
             try {
                 step();
             } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError("seed " + seed + ", step " + step, e);
+                throw new AssertionError("step " + step, e);
             }
         }
         checkFullState();

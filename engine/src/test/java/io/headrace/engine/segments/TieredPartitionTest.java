@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ class TieredPartitionTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("long")
     void toleratesStorageFaults(FaultyChunkStorage.Fault fault) {
         try (ChunkStorage storage = new FaultyChunkStorage(fileStorage(), 7, fault)) {
             TieredPartition.runLifecycle(storage);
@@ -204,6 +206,7 @@ class TieredPartitionTest {
     }
 
     @Test
+    @Tag("long")
     void flushesNewDataFromMemoryWhileReloadingOldData() {
         TierOptions options = new TierOptions(64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
@@ -291,6 +294,7 @@ class TieredPartitionTest {
     }
 
     @Test
+    @Tag("long")
     void reloadsEachFrameOnceForAllSegments() {
         int segments = 100;
         int rounds = 40;

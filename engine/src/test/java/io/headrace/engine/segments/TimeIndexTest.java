@@ -3,6 +3,8 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.List;
@@ -10,10 +12,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests lookups between offsets and append times, both directly and through segment commands. */
 class TimeIndexTest {
@@ -110,10 +113,15 @@ class TimeIndexTest {
         assertThat(index.capacity()).isLessThanOrEqualTo(2_048);
     }
 
+    static LongStream seeds() {
+        return Seeds.select(1, 3);
+    }
+
     /** Reading from the returned offset must not miss data, and truncating at it must not delete newer data. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void neverSkipsDataAtOrAfterRequestedTime(int seed) {
+    @MethodSource("seeds")
+    @Seeded
+    void neverSkipsDataAtOrAfterRequestedTime(long seed) {
         Random random = new Random(seed);
         long second = 1_000;
         for (int i = 0; i < 20_000; i++) {
@@ -123,15 +131,13 @@ class TimeIndexTest {
                 index = roundTrip();
             }
         }
+        TreeMap<Long, Long> secondsByOffset = new TreeMap<>();
+        offsetsBySecond.forEach((at, offset) -> secondsByOffset.put(offset, at));
         for (int i = 0; i < 5_000; i++) {
             long at = random.nextLong(1_000, second + 10);
             assertThat(index.offsetAt(1000 * at, length)).isLessThanOrEqualTo(expectedAt(at));
             long offset = random.nextLong(length);
-            long appendSecond = offsetsBySecond.entrySet().stream()
-                    .filter(entry -> entry.getValue() <= offset)
-                    .reduce((one, next) -> next)
-                    .orElseThrow()
-                    .getKey();
+            long appendSecond = secondsByOffset.floorEntry(offset).getValue();
             assertThat(index.millisOf(offset)).isLessThanOrEqualTo(1000 * appendSecond);
         }
     }

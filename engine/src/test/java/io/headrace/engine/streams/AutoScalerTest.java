@@ -30,7 +30,10 @@ import io.headrace.engine.streams.api.StreamReply.Scaling;
 import io.headrace.engine.streams.api.StreamReply.SegmentScaling;
 import io.headrace.engine.streams.api.StreamReply.TransactionCreated;
 import io.headrace.engine.streams.api.StreamsOptions;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -434,9 +437,10 @@ class AutoScalerTest {
      * completes.
      */
     @Test
+    @Seeded
     void toleratesRandomFaultsAndCrashes() {
-        int epochs = 0;
-        for (long seed = 1; seed <= 60; seed++) {
+        IntSummaryStatistics epochs = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(6, 60, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, StreamsOptions.of(0, 1));
             rig.execute(new StreamCommand.CreateScope("s"));
             rig.execute(new StreamCommand.CreateStream(S, byEvents(2)));
@@ -462,14 +466,14 @@ class AutoScalerTest {
             rig.crashChance = 0;
             rig.advanceTime(MINUTE);
             Scaling end = scaling(rig);
-            assertThat(end.busy()).as("seed %d", seed).isFalse();
+            assertThat(end.busy()).isFalse();
             assertThat(end.segments()).hasSizeGreaterThanOrEqualTo(2);
             for (SegmentScaling s : end.segments()) {
                 assertThat(rig.store.get(SegmentNames.segment(S, s.segment().id())).sealed)
                         .isFalse();
             }
-            epochs += end.epoch();
-        }
-        assertThat(epochs).isGreaterThan(300);
+            epochs.accept(end.epoch());
+        });
+        seeds.assertCoverage(() -> assertThat(epochs.getAverage()).isGreaterThan(5));
     }
 }

@@ -19,9 +19,12 @@ import io.headrace.engine.streams.api.StreamReply.Segments;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.epochs.EpochGraph;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In these tests only the upper half of the key space scales, so segment 0 outlasts every epoch. */
@@ -59,6 +62,7 @@ class HistoryExpiryTest {
     }
 
     @Test
+    @Tag("long")
     void givesUpHistoryBeforeCreationIsBlocked() {
         StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(50_000));
         rig.execute(new StreamCommand.CreateScope("s"));
@@ -134,8 +138,9 @@ class HistoryExpiryTest {
     }
 
     @Test
+    @Seeded
     void leavesNoSegmentBehindDespiteCrashesAndLostCalls() {
-        for (int seed = 0; seed < 20; seed++) {
+        Seeds.run(1, 20, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, StreamsOptions.of(0, 1));
             rig.execute(new StreamCommand.CreateScope("s"));
             rig.execute(StreamsFixtures.createStream(S, 2));
@@ -146,11 +151,11 @@ class HistoryExpiryTest {
 
             truncateAtTail(rig);
             rig.execute(new StreamCommand.SealStream(S));
-            assertThat(oldestEpoch(rig)).as("seed %d", seed).isEqualTo(30 - HistoryExpiry.MIN_EPOCHS);
+            assertThat(oldestEpoch(rig)).isEqualTo(30 - HistoryExpiry.MIN_EPOCHS);
             rig.execute(new StreamCommand.DeleteStream(S));
 
-            assertThat(rig.store.segments).as("seed %d", seed).isEmpty();
-        }
+            assertThat(rig.store.segments).isEmpty();
+        });
     }
 
     private static void scaleAndTruncate(StreamsHarness rig, int times, long intervalMillis) {

@@ -21,6 +21,8 @@ import io.headrace.engine.streams.api.StreamReply.Table;
 import io.headrace.engine.streams.api.StreamReply.TableStatus;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.api.TableConfiguration;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -184,8 +186,9 @@ class KeyValueTableLifecycleTest {
     }
 
     @Test
+    @Seeded
     void toleratesDuplicateAndDelayedReplies() {
-        for (long seed = 1; seed <= 100; seed++) {
+        Seeds.run(10, 100, seed -> {
             StreamsHarness faulty = new StreamsHarness(seed, StreamsOptions.of(0, 1));
             faulty.faultRate = 0.2;
             faulty.crashChance = 0.02;
@@ -197,12 +200,12 @@ class KeyValueTableLifecycleTest {
                         ((Segments) faulty.execute(new StreamCommand.GetTableSegments("s", "t"))).segments()) {
                     String name = SegmentNames.tableSegment("s", "t", range.id());
                     assertThat(faulty.store.execute(new SegmentCommand.GetInfo(name)))
-                            .as("seed %d, %s", seed, name)
+                            .as("%s", name)
                             .isEqualTo(new SegmentReply.Info(false, 0, 0, 0));
                 }
                 assertThat(faulty.execute(deleteTable("t")))
                         .isIn(DeleteTableStatus.SUCCESS, DeleteTableStatus.TABLE_NOT_FOUND);
             }
-        }
+        });
     }
 }

@@ -26,10 +26,14 @@ import io.headrace.engine.streams.api.StreamReply.Mirror;
 import io.headrace.engine.streams.api.StreamReply.TransactionCreated;
 import io.headrace.engine.streams.api.StreamReply.TransactionState;
 import io.headrace.engine.streams.api.StreamsOptions;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests mirrored streams from creation to release. */
@@ -112,10 +116,12 @@ class MirroredStreamHandlerTest {
     }
 
     @Test
+    @Tag("scaled")
     void recoversFromCrashAtAnyStep() {
         List<Object> expected = runScenario(new StreamsHarness());
+        int stride = TestTier.size(13, 1, 1);
         int points = 0;
-        for (int crashAt = 1; ; crashAt++) {
+        for (int crashAt = 1; ; crashAt += stride) {
             StreamsHarness rig = new StreamsHarness();
             rig.crashAt = crashAt;
             rig.snapshotEvery = crashAt % 2 == 0 ? 11 : 0;
@@ -123,21 +129,22 @@ class MirroredStreamHandlerTest {
             if (rig.steps < crashAt) {
                 break;
             }
-            points++;
+            points += stride;
         }
         assertThat(points).isGreaterThan(80);
     }
 
     @Test
+    @Seeded
     void toleratesRandomFaultsAndCrashes() {
         List<Object> expected = runScenario(new StreamsHarness());
-        for (long seed = 1; seed <= 150; seed++) {
+        Seeds.run(6, 150, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, StreamsOptions.of(0, 1));
             rig.faultRate = 0.15;
             rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
             rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
-            assertThat(runScenario(rig)).as("seed %d", seed).isEqualTo(expected);
-        }
+            assertThat(runScenario(rig)).isEqualTo(expected);
+        });
     }
 
     private static List<Object> runScenario(StreamsHarness rig) {

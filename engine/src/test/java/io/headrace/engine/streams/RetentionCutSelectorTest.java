@@ -19,7 +19,10 @@ import io.headrace.engine.streams.epochs.LowerBound;
 import io.headrace.engine.streams.epochs.RandomStreamHistory;
 import io.headrace.engine.streams.epochs.StreamCuts;
 import io.headrace.engine.streams.epochs.StreamCuts.Order;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -175,9 +178,10 @@ class RetentionCutSelectorTest {
 
     /** For random histories, the minimum is always retained, and unread data is deleted only above the maximum. */
     @Test
+    @Seeded
     void neverTruncatesRequiredData() {
-        int chosen = 0;
-        for (int seed = 0; seed < 4_000; seed++) {
+        IntSummaryStatistics chosen = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(200, 4_000, seed -> {
             RandomStreamHistory histories = new RandomStreamHistory(seed);
             Random random = new Random(seed);
             Map<Long, Long> sizes = histories.sealedSizes();
@@ -212,29 +216,29 @@ class RetentionCutSelectorTest {
                     bound == null
                             ? null
                             : new SubscriberBound(bound, StreamCuts.size(histories.graph(), sizes, beginning, bound)));
+            chosen.accept(cut == null ? 0 : 1);
             if (cut == null) {
-                continue;
+                return;
             }
-            chosen++;
             long kept = tail.size() - StreamCuts.size(histories.graph(), sizes, beginning, cut);
-            assertThat(bySize && kept < min).as("seed %d", seed).isFalse();
+            assertThat(bySize && kept < min).isFalse();
             boolean isSample = samples.stream().anyMatch(s -> s.cut().equals(cut));
-            assertThat(isSample || cut.equals(bound)).as("seed %d", seed).isTrue();
+            assertThat(isSample || cut.equals(bound)).isTrue();
             if (bound != null && StreamCuts.compare(histories.graph(), bound, cut) != Order.EQUAL_OR_AFTER) {
                 long behind = bySize
                         ? tail.size() - StreamCuts.size(histories.graph(), sizes, beginning, bound)
                         : tail.atMillis() - samples.get(0).atMillis();
-                assertThat(behind).as("seed %d", seed).isGreaterThanOrEqualTo(max);
+                assertThat(behind).isGreaterThanOrEqualTo(max);
             }
             if (!bySize) {
                 boolean oldEnough = samples.stream()
                         .filter(s -> tail.atMillis() - s.atMillis() >= min)
                         .anyMatch(s -> StreamCuts.compare(histories.graph(), s.cut(), cut) == Order.EQUAL_OR_AFTER);
                 assertThat(oldEnough)
-                        .as("seed %d: truncated data must have reached the minimum age", seed)
+                        .as("truncated data must have reached the minimum age")
                         .isTrue();
             }
-        }
-        assertThat(chosen).isGreaterThan(1_000);
+        });
+        seeds.assertCoverage(() -> assertThat(chosen.getAverage()).isGreaterThan(0.25));
     }
 }

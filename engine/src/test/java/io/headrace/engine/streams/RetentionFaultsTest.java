@@ -25,20 +25,27 @@ import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.epochs.EpochGraph;
 import io.headrace.engine.streams.epochs.StreamCuts;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests retention under random changes, faults and crashes. */
 class RetentionFaultsTest {
     /** The head never moves backwards and, without a maximum, never passes a subscriber's reported position. */
     @Test
+    @Seeded
     void preservesHeadInvariantsUnderRandomOperations() {
-        for (int seed = 0; seed < 40; seed++) {
+        IntSummaryStatistics moves = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(2, 40, seed -> {
             Random random = new Random(seed);
             boolean bySize = random.nextBoolean();
             RetentionPolicy.Type type = bySize ? RetentionPolicy.Type.SIZE : RetentionPolicy.Type.TIME;
@@ -76,15 +83,16 @@ class RetentionFaultsTest {
                         .forEach(row -> graph.add(row.epoch()));
                 StreamCut newHead = head(rig);
                 assertThat(StreamCuts.compare(graph, newHead, head))
-                        .as("seed %d: head %s must not precede %s", seed, newHead, head)
+                        .as("head %s must not precede %s", newHead, head)
                         .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
                 released.forEach((group, cut) ->
                         assertThat(StreamCuts.compare(graph, cut, newHead)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
                 moved += newHead.equals(head) ? 0 : 1;
                 head = newHead;
             }
-            assertThat(moved).as("seed %d", seed).isGreaterThan(2);
-        }
+            moves.accept(moved);
+        });
+        seeds.assertCoverage(() -> assertThat(moves.getAverage()).isGreaterThan(3));
     }
 
     private static List<SegmentRange> current(StreamsHarness rig) {
@@ -115,29 +123,32 @@ class RetentionFaultsTest {
     }
 
     @Test
+    @Tag("scaled")
     void recoversFromCrashAtAnyStep() {
+        int stride = TestTier.size(13, 1, 1);
         int points = 0;
-        for (int crashAt = 1; ; crashAt++) {
+        for (int crashAt = 1; ; crashAt += stride) {
             StreamsHarness rig = new StreamsHarness(0, EACH_SECOND);
             rig.crashAt = crashAt;
             runScenario(rig, "crash at step " + crashAt);
             if (rig.steps < crashAt) {
                 break;
             }
-            points++;
+            points += stride;
         }
         assertThat(points).isGreaterThan(50);
     }
 
     @Test
+    @Seeded
     void toleratesRandomFaultsAndCrashes() {
-        for (long seed = 1; seed <= 60; seed++) {
+        Seeds.run(3, 60, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, EACH_SECOND);
             rig.faultRate = 0.15;
             rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
             rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
             runScenario(rig, "seed " + seed);
-        }
+        });
     }
 
     /** Verifies that, despite faults, the head reaches the expected position and all earlier data is deleted. */

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RetentionManagerTest {
@@ -226,6 +227,7 @@ class RetentionManagerTest {
      * retained.
      */
     @Test
+    @Tag("long")
     void limitsSampleCount() {
         StreamsHarness rig = rig(1, RetentionPolicy.Type.TIME, 3_000_000, Long.MAX_VALUE);
         for (int second = 0; second < 4_000; second++) {
@@ -265,6 +267,7 @@ class RetentionManagerTest {
 
     /** Samples that are evenly spaced in time would put a whole burst between two of them. */
     @Test
+    @Tag("long")
     void spacesSamplesOfSizePolicyByBytes() {
         StreamsHarness rig = rig(1, RetentionPolicy.Type.SIZE, 10_000, Long.MAX_VALUE);
         long length = 0;
@@ -278,6 +281,7 @@ class RetentionManagerTest {
     }
 
     @Test
+    @Tag("long")
     void spreadsSamplingOverPeriod() {
         StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withRetentionMillis(60_000));
         rig.execute(new StreamCommand.CreateScope("s"));

@@ -19,8 +19,11 @@ import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.Transition;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -308,9 +311,10 @@ class ScaleRuleTest {
 
     /** For any load, the key space stays covered, the minimum segment count holds, and fixed streams do not scale. */
     @Test
+    @Seeded
     void preservesInvariantsUnderRandomLoad() {
-        int changes = 0;
-        for (long seed = 1; seed <= 300; seed++) {
+        IntSummaryStatistics changes = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(30, 300, seed -> {
             Random random = new Random(seed);
             boolean fixed = random.nextInt(5) == 0;
             int min = 1 + random.nextInt(5);
@@ -325,16 +329,16 @@ class ScaleRuleTest {
                 Decision decision = ScaleRule.decide(
                         new ScaleRule.View(current, policy, cold), segment.id(), randomLoad(random, now), LIMITS, now);
                 Epoch next = apply(decision, current, now);
+                changes.accept(next.number() - current.number());
                 if (next.number() != current.number()) {
-                    changes++;
-                    assertThat(fixed).as("seed %d", seed).isFalse();
+                    assertThat(fixed).isFalse();
                 }
                 current = next;
-                assertThat(current.segments()).as("seed %d", seed).hasSizeGreaterThanOrEqualTo(min);
+                assertThat(current.segments()).hasSizeGreaterThanOrEqualTo(min);
                 assertCoversKeySpace(current.segments());
             }
-        }
-        assertThat(changes).isGreaterThan(5_000);
+        });
+        seeds.assertCoverage(() -> assertThat(changes.getAverage()).isGreaterThan(1.0 / 12));
     }
 
     private static SegmentLoad randomLoad(Random random, long now) {

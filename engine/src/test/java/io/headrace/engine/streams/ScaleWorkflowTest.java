@@ -22,9 +22,11 @@ import io.headrace.engine.streams.api.StreamReply.Segments;
 import io.headrace.engine.streams.api.StreamReply.Successors;
 import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.StreamCuts;
+import io.headrace.testkit.runner.TestTier;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ScaleWorkflowTest {
@@ -109,8 +111,9 @@ class ScaleWorkflowTest {
 
     /** Clients compute ranges in different ways, with different rounding errors. */
     @Test
+    @Tag("scaled")
     void toleratesRoundingErrorsInSplitsAndMerges() {
-        for (int count = 1; count <= 60; count++) {
+        for (int count = 1; count <= TestTier.size(15, 60, 60); count++) {
             StreamsHarness rig = StreamsFixtures.withCachedStream(count);
             double width = 1.0 / count;
             double[] whole = new double[2 * count];

@@ -20,6 +20,8 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.CreateStreamStatus;
 import io.headrace.engine.streams.api.StreamReply.Failed;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -140,14 +142,15 @@ class ScopeConfigurationTest {
     }
 
     @Test
+    @Seeded
     void keepsAppendThatRacesWithDeletion() {
         Set<String> written = new TreeSet<>();
-        for (int seed = 0; seed < 100; seed++) {
+        Seeds seeds = Seeds.run(16, 100, seed -> {
             StreamsHarness rig = withExpiringStream(seed);
             awaitAttempt(rig);
             rig.faultRate = 0.15;
             rig.crashChance = 0.05;
-            IntStream.range(0, seed % 8).forEach(i -> rig.step());
+            IntStream.range(0, (int) (seed % 8)).forEach(i -> rig.step());
             while (rig.store.segments.values().stream().allMatch(found -> found.sealed)) {
                 rig.execute(CREATE);
             }
@@ -155,10 +158,10 @@ class ScopeConfigurationTest {
             rig.store.append(target, "e");
             rig.advanceTime(100_000);
 
-            assertThat(rig.store.events(target)).as("seed %d", seed).containsExactly("e");
-            assertThat(rig.store.get(target).sealed).as("seed %d", seed).isFalse();
+            assertThat(rig.store.events(target)).containsExactly("e");
+            assertThat(rig.store.get(target).sealed).isFalse();
             written.add(target);
-        }
-        assertThat(written).as("each side has won").contains(segment(0, 0), segment(1, 0));
+        });
+        seeds.assertCoverage(() -> assertThat(written).as("each side has won").contains(segment(0, 0), segment(1, 0)));
     }
 }

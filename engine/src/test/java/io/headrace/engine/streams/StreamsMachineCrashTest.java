@@ -22,10 +22,14 @@ import io.headrace.engine.streams.api.StreamReply.TransactionCreated;
 import io.headrace.engine.streams.api.StreamReply.TransactionState;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.engine.streams.api.TableConfiguration;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,22 +41,25 @@ class StreamsMachineCrashTest {
     private static final TableConfiguration TABLE = new TableConfiguration(2, 4, 0, 0);
 
     @Test
+    @Tag("scaled")
     void recoversFromCrashAtAnyStep() {
         List<Object> expected = runScenario(new StreamsHarness());
+        int stride = TestTier.size(13, 1, 1);
         int points = 0;
-        for (int crashAt = 1; ; crashAt++) {
+        for (int crashAt = 1; ; crashAt += stride) {
             StreamsHarness rig = new StreamsHarness();
             rig.crashAt = crashAt;
             assertThat(runScenario(rig)).as("crash at step %d", crashAt).isEqualTo(expected);
             if (rig.steps < crashAt) {
                 break;
             }
-            points++;
+            points += stride;
         }
         assertThat(points).isGreaterThan(200);
     }
 
     @Test
+    @Tag("long")
     void recoversFromCrashAfterSnapshot() {
         List<Object> expected = runScenario(new StreamsHarness());
         for (int crashAt = 7; crashAt < 300; crashAt += 13) {
@@ -64,15 +71,16 @@ class StreamsMachineCrashTest {
     }
 
     @Test
+    @Seeded
     void toleratesRandomFaultsAndCrashes() {
         List<Object> expected = runScenario(new StreamsHarness());
-        for (long seed = 1; seed <= 150; seed++) {
+        Seeds.run(6, 150, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, StreamsOptions.of(0, 1));
             rig.faultRate = 0.15;
             rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
             rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
-            assertThat(runScenario(rig)).as("seed %d", seed).isEqualTo(expected);
-        }
+            assertThat(runScenario(rig)).isEqualTo(expected);
+        });
     }
 
     /** Runs the scenario and returns the state observed after each phase. */

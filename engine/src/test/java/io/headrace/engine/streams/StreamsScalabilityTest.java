@@ -20,6 +20,7 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that operation costs (logged bytes, calls and clock reads) do not grow with the size of the state. */
@@ -144,6 +145,7 @@ class StreamsScalabilityTest {
 
     /** The state stays bounded for any number of deleted streams, and segment names are still never reused. */
     @Test
+    @Tag("long")
     void limitsRetiredStreamNames() {
         StreamsHarness rig = withStream(1);
         for (int i = 0; i < RetiredSegmentNumbers.MAX_NAMES; i++) {
@@ -213,6 +215,7 @@ class StreamsScalabilityTest {
     }
 
     @Test
+    @Tag("long")
     void limitsRetiredTableNames() {
         StreamsHarness rig = withStream(1);
         for (int i = 0; i < RetiredSegmentNumbers.MAX_NAMES; i++) {

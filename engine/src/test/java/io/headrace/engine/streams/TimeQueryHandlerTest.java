@@ -18,6 +18,7 @@ import io.headrace.engine.streams.api.StreamReply.Failed;
 import io.headrace.engine.streams.api.StreamReply.Times;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests time queries, including on scaled and truncated streams. */
@@ -127,6 +128,7 @@ class TimeQueryHandlerTest {
     }
 
     @Test
+    @Tag("long")
     void discardsTimedOutQueries() {
         rig.unreachablePrefix = "s/a";
         for (int i = 0; i < 1_000; i++) {

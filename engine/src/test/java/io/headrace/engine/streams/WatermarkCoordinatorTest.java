@@ -23,6 +23,9 @@ import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply.NoteTimestampStatus;
 import io.headrace.engine.streams.api.StreamReply.TransactionCreated;
 import io.headrace.engine.streams.api.StreamsOptions;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WatermarkCoordinatorTest {
@@ -393,6 +397,7 @@ class WatermarkCoordinatorTest {
     }
 
     @Test
+    @Tag("long")
     void emitsWatermarksForManyStreams() {
         StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withWatermarkMillis(10_000));
         rig.execute(new StreamCommand.CreateScope("s"));
@@ -410,29 +415,32 @@ class WatermarkCoordinatorTest {
     }
 
     @Test
+    @Tag("scaled")
     void recoversFromCrashAtAnyStep() {
+        int stride = TestTier.size(13, 1, 1);
         int points = 0;
-        for (int crashAt = 1; ; crashAt++) {
+        for (int crashAt = 1; ; crashAt += stride) {
             StreamsHarness rig = new StreamsHarness(0, EACH_SECOND);
             rig.crashAt = crashAt;
             runScenario(rig, "crash at step " + crashAt);
             if (rig.steps < crashAt) {
                 break;
             }
-            points++;
+            points += stride;
         }
         assertThat(points).isGreaterThan(50);
     }
 
     @Test
+    @Seeded
     void toleratesRandomFaultsAndCrashes() {
-        for (long seed = 1; seed <= 100; seed++) {
+        Seeds.run(4, 100, seed -> {
             StreamsHarness rig = new StreamsHarness(seed, EACH_SECOND);
             rig.faultRate = 0.2;
             rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
             rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
             runScenario(rig, "seed " + seed);
-        }
+        });
     }
 
     /**

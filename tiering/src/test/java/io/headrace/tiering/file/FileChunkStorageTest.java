@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -226,6 +227,7 @@ final class FileChunkStorageTest extends ChunkStorageContract {
 
     /** Rereading the directory would return the file created after the first page. */
     @Test
+    @Tag("long")
     void doesNotRereadDirectoryForEachPage() throws IOException {
         TestChunkClient chunks = newClient();
         Path files = Files.createDirectories(root().resolve(directory));

@@ -5,6 +5,8 @@ import static io.headrace.tiering.TestChunkClient.label;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.ChunkSlice;
@@ -99,9 +101,10 @@ class ChecksummedChunkStoreTest {
     }
 
     @Test
-    void detectsRandomCorruptionAndRecoversAfterRestore() throws IOException {
+    @Seeded
+    void detectsRandomCorruptionAndRecoversAfterRestore() {
         byte[] all = SeededBytes.of(1, 900_000);
-        for (int seed = 0; seed < 400; seed++) {
+        Seeds.run(12, 400, seed -> {
             Random random = new Random(seed);
             memory.scatters = random.nextBoolean();
             byte[] data = Arrays.copyOf(all, 1 + random.nextInt(all.length));
@@ -127,11 +130,10 @@ class ChecksummedChunkStoreTest {
                 default -> memory.file(A).writerIndex(intact.length - count);
             }
             assertThat(lostBytes(data))
-                    .as("seed %d", seed)
                     .isLessThanOrEqualTo(count + 2 * Math.min(maxWriteBytes, RecordFormat.BLOCK_BYTES));
             memory.put(A, Unpooled.wrappedBuffer(intact));
-            assertThat(lostBytes(data)).as("seed %d", seed).isZero();
-        }
+            assertThat(lostBytes(data)).isZero();
+        });
     }
 
     @Test
@@ -161,10 +163,11 @@ class ChecksummedChunkStoreTest {
     }
 
     @Test
-    void confinesBitFlipsInMixedRecordsToOneBlock() throws IOException {
+    @Seeded
+    void confinesBitFlipsInMixedRecordsToOneBlock() {
         byte[] data = SeededBytes.compressible(1, 900_000);
         System.arraycopy(SeededBytes.of(2, 50_000), 0, data, 700_000, 50_000);
-        for (int seed = 0; seed < 200; seed++) {
+        Seeds.run(8, 200, seed -> {
             Random random = new Random(seed);
             memory.scatters = random.nextBoolean();
             List<ChunkLabel> labels = new ArrayList<>();
@@ -192,9 +195,9 @@ class ChecksummedChunkStoreTest {
             ByteBuf file = memory.file(A);
             int flipped = random.nextInt(file.readableBytes());
             file.setByte(flipped, file.getByte(flipped) ^ (1 << random.nextInt(8)));
-            assertThat(lostBytes(data)).as("seed %d", seed).isLessThanOrEqualTo(RecordFormat.BLOCK_BYTES);
+            assertThat(lostBytes(data)).isLessThanOrEqualTo(RecordFormat.BLOCK_BYTES);
             assertThat(chunks.readLabels(A)).isSubsetOf(labels).hasSizeGreaterThanOrEqualTo(labels.size() - 1);
-        }
+        });
     }
 
     @Test

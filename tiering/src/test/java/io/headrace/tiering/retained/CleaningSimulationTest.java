@@ -3,6 +3,9 @@ package io.headrace.tiering.retained;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
+import io.headrace.testkit.runner.TestTier;
 import io.headrace.tiering.retained.CleaningPolicy.Candidate;
 import io.headrace.tiering.retained.RetainedFileOptions.Space;
 import java.util.ArrayList;
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates the cleaning policy with production sizes, and checks its bounds. Sizes are in MiB. */
@@ -26,12 +30,14 @@ class CleaningSimulationTest {
     private static final int FOREVER = Integer.MAX_VALUE;
 
     @Test
+    @Tag("long")
     void copiesNothingWithEqualRetention() {
         assertThat(amplification(1, TIB, segment -> 100 * GIB, FOREVER)).isEqualTo(1.0);
         assertThat(amplification(1, TIB, segment -> GIB, FOREVER)).isEqualTo(1.0);
     }
 
     @Test
+    @Tag("long")
     void copiesLittleIfOneTenthIsKeptForever() {
         assertThat(amplification(1, TIB, segment -> segment < 2 ? FOREVER : 20 * GIB, FOREVER))
                 .isBetween(1.05, 1.2);
@@ -44,13 +50,13 @@ class CleaningSimulationTest {
     }
 
     @Test
+    @Seeded
     void staysWithinBoundsWithRandomRetention() {
-        for (int seed = 0; seed < 10; seed++) {
+        Seeds.runFixed(TestTier.size(1, 10, 10), seed -> {
             int[] exponents = new Random(seed).ints(SEGMENTS, 0, 9).toArray();
             assertThat(amplification(seed, 100 * GIB, segment -> GIB << exponents[segment], FOREVER))
-                    .as("seed %d", seed)
                     .isLessThan(1.5);
-        }
+        });
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,7 @@ class ReferenceReadTest extends RetainedStorageFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("long")
     void readsAnyRangeIntoAnyBuffer(boolean isSealed) throws IOException {
         Random random = new Random(isSealed ? 1 : 2);
         ChunkWriter writer = write(create(A), 2 * BLOCK_BYTES + 1);
@@ -94,6 +96,7 @@ class ReferenceReadTest extends RetainedStorageFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("long")
     void detectsAnyDamageToChunk(boolean isSealed) throws IOException {
         ChunkWriter writer = writeMixedChunk();
         int recordBytes = (int) Files.size(root.resolve(A));

@@ -10,6 +10,8 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.CreateScopeStatus;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Map;
@@ -17,9 +19,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 final class CommandFormatTest {
-    private static final int ROUNDS = 5;
 
     @Test
+    @Seeded
     void roundTripsAllCommandsAndReplies() {
         assertRoundTrips(SegmentCommand.class);
         assertRoundTrips(SegmentReply.class);
@@ -30,13 +32,11 @@ final class CommandFormatTest {
     private static <T> void assertRoundTrips(Class<T> sealed) {
         CommandFormat<T> format = new CommandFormat<>(sealed);
         for (Class<?> leaf : RandomRecordGenerator.leaves(sealed)) {
-            for (int seed = 0; seed < ROUNDS; seed++) {
+            Seeds.run(2, 5, seed -> {
                 T value = sealed.cast(new RandomRecordGenerator(seed).generate(leaf));
                 byte[] bytes = format.write(value);
-                assertThat(format.read(bytes, 0, bytes.length))
-                        .as("seed %d", seed)
-                        .isEqualTo(value);
-            }
+                assertThat(format.read(bytes, 0, bytes.length)).isEqualTo(value);
+            });
         }
     }
 

@@ -6,6 +6,8 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Role;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the coordinator against a model in which moves complete instantly. */
@@ -153,8 +156,10 @@ final class AssignmentCoordinatorTest {
 
     /** Each node has 40 segments on average, with log-normal rates; each report is off by up to 10%. */
     @Test
+    @Seeded
+    @Tag("long")
     void balancesOneHundredNodes() {
-        for (int seed = 0; seed < 5; seed++) {
+        Seeds.runFixed(5, seed -> {
             Model cluster = new Model(256, 100);
             Random random = new Random(seed);
             cluster.noise = 0.1;
@@ -173,10 +178,11 @@ final class AssignmentCoordinatorTest {
             cluster.moved.clear();
             cluster.rounds(120);
             assertThat(cluster.moved).as("moves in 20 minutes of steady load").hasSizeLessThan(10);
-        }
+        });
     }
 
     @Test
+    @Tag("long")
     void boundsStoredHistory() {
         Model cluster = new Model(1_024, 3);
         for (int i = 0; i < 30; i++) {

@@ -4,6 +4,7 @@ package io.headrace.verticles.cluster;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.TestTier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,8 +15,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates the detectors of a cluster on a network that reorders messages. */
@@ -37,8 +41,13 @@ final class FailureDetectorTest {
     private BiFunction<String, String, Link> links = (from, to) -> Link.UP;
     private int pings;
 
+    static IntStream clusterSizes() {
+        return IntStream.of(3, 4, TestTier.size(20, 100, 100));
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {3, 4, 100})
+    @MethodSource("clusterSizes")
+    @Tag("scaled")
     void evictsKilledNodeWithinTwoTicks(int size) {
         start(size);
         for (String victim : List.copyOf(detectors.keySet())) {

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -27,14 +30,14 @@ import org.junit.jupiter.params.provider.EnumSource;
  * steps.
  */
 final class PartitionOwnershipManagerTest {
-    private static final int SEEDS = 60;
     private static final int STEPS = 400;
     private static final List<String> SEGMENTS = partitions("segments", 7);
     private static final List<String> STREAMS = partitions("streams", 2);
 
     @Test
+    @Seeded
     void convergesWithSingleLiveOwnerUnderRandomFaults() {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        Seeds.run(6, 60, seed -> {
             ClusterSimulation cluster = new ClusterSimulation(seed);
             for (int step = 0; step < STEPS; step++) {
                 cluster.injectRandomEvent();
@@ -42,10 +45,11 @@ final class PartitionOwnershipManagerTest {
                 cluster.checkInvariants();
             }
             cluster.settle();
-        }
+        });
     }
 
     @Test
+    @Tag("long")
     void growsFromThreeToOneHundredNodesAndSurvivesFailures() {
         ClusterSimulation cluster = new ClusterSimulation(1, partitions("segments", 256), partitions("streams", 16));
         for (int size : List.of(3, 6, 30, 100)) {
@@ -202,8 +206,9 @@ final class PartitionOwnershipManagerTest {
     }
 
     @Test
+    @Seeded
     void returnsPartitionsToTheirLocalStateDuringStorageOutage() {
-        for (int seed = 0; seed < 20; seed++) {
+        Seeds.run(4, 20, seed -> {
             ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(seed);
             Map<Member, Set<String>> local = new HashMap<>();
             cluster.members.values().forEach(member -> local.put(member, Set.copyOf(member.open.keySet())));
@@ -214,7 +219,7 @@ final class PartitionOwnershipManagerTest {
                     member.manager.check(new NodeCondition(Set.of(NodeFault.STORAGE), Set.of(), state)));
             cluster.run();
             local.forEach((member, state) -> assertThat(member.open.keySet()).isEqualTo(state));
-        }
+        });
     }
 
     /** The first node to return after all sessions were lost holds every partition, and its handovers hang. */
@@ -253,16 +258,16 @@ final class PartitionOwnershipManagerTest {
         PartitionAssignment assignment = PartitionAssignment.NONE;
         long nowMillis;
 
-        ClusterSimulation(int seed) {
+        ClusterSimulation(long seed) {
             this(seed, SEGMENTS, STREAMS);
         }
 
-        ClusterSimulation(int seed, List<String> segments, List<String> streams) {
+        ClusterSimulation(long seed, List<String> segments, List<String> streams) {
             partitions = Map.of(Role.STORE, segments, Role.CONTROLLER, streams);
             random = new Random(seed);
         }
 
-        static ClusterSimulation ofThreeNodes(int seed) {
+        static ClusterSimulation ofThreeNodes(long seed) {
             ClusterSimulation cluster = new ClusterSimulation(seed);
             List.of("a", "b", "c").forEach(cluster::startNode);
             cluster.settle();

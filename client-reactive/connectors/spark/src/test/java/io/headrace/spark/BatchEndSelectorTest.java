@@ -2,8 +2,9 @@
 package io.headrace.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,11 +17,9 @@ final class BatchEndSelectorTest {
     private static final long DAY = 86_400;
 
     @Test
+    @Seeded
     void endsAtOnePointInTimeAtAnyIndexResolution() {
-        for (int seed = 0; seed < 150; seed++) {
-            Random random = new Random(seed);
-            assertThatCode(() -> readRandomHistory(random)).as("seed %s", seed).doesNotThrowAnyException();
-        }
+        Seeds.run(10, 150, seed -> readRandomHistory(new Random(seed)));
     }
 
     private static void readRandomHistory(Random random) {

@@ -2,9 +2,10 @@
 package io.headrace.spark;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.headrace.client.StreamCut;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -14,11 +15,9 @@ final class StreamBacklogTest {
     private final ModelStream stream = new ModelStream("a", new Random(0), List.of(1L));
 
     @Test
+    @Seeded
     void readsExactlyOnceInOrderWhereverBatchesEnd() {
-        for (int seed = 0; seed < 1000; seed++) {
-            Random random = new Random(seed);
-            assertThatCode(() -> readRandomPrefixes(random)).as("seed %s", seed).doesNotThrowAnyException();
-        }
+        Seeds.run(50, 1_000, seed -> readRandomPrefixes(new Random(seed)));
     }
 
     private static void readRandomPrefixes(Random random) {

@@ -4,6 +4,8 @@ package io.headrace.mirror.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.EventFrames;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.HashSet;
@@ -13,8 +15,9 @@ import org.junit.jupiter.api.Test;
 
 final class EventBoundaryScannerTest {
     @Test
+    @Seeded
     void splitsAtEventBoundary() {
-        for (int seed = 0; seed < 500; seed++) {
+        Seeds.run(50, 500, seed -> {
             Random random = new Random(seed);
             ByteBuf data = Unpooled.buffer();
             Set<Long> ends = new HashSet<>();
@@ -23,7 +26,7 @@ final class EventBoundaryScannerTest {
                 ends.add((long) data.readableBytes());
             }
             assertThat(ends).contains(split(data, random, 100));
-        }
+        });
     }
 
     @Test

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -160,6 +161,7 @@ final class ConsumerLifecycleTest {
 
     @ParameterizedTest
     @EnumSource(names = {"HANDLE", "BATCHES", "TRANSFORM"})
+    @Tag("long")
     void outlastsOutageOfFiveMinutes(Mode mode) {
         group = create(mode, 2);
         group.handler = event -> new Call(1, group.clock.millis() < 300_000);
@@ -196,6 +198,7 @@ final class ConsumerLifecycleTest {
     }
 
     @Test
+    @Tag("long")
     void resumesAfterResetIsInterrupted() {
         Member member = startWithSlowKey();
         group.server.append(List.of(new SetUpdating(true)));

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -53,6 +54,7 @@ final class GroupMemberTest {
 
     @ParameterizedTest
     @EnumSource(Mode.class)
+    @Tag("long")
     void givesNewMemberItsShareWithinTwoSecondsWithoutDuplicates(Mode mode) {
         group = create(mode, 4, Duration.ofSeconds(30));
         group.handler = event -> new Call(10, false);
@@ -291,6 +293,7 @@ final class GroupMemberTest {
 
     @ParameterizedTest
     @EnumSource(Mode.class)
+    @Tag("long")
     void appendsNothingAndMakesLinearRequestsWhileIdle(Mode mode) {
         group = create(mode, 4, Duration.ofSeconds(30));
         IntStream.range(0, 40).forEach(i -> group.start("m" + i));

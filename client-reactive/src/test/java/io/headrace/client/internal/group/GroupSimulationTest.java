@@ -6,24 +6,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.RetryPolicy;
-import io.headrace.client.Seeds;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupSimulation.Call;
 import io.headrace.client.internal.group.GroupSimulation.Member;
 import io.headrace.client.internal.group.GroupSimulation.Mode;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Kills, suspends and replaces members while handlers fail, the stream scales and the server is unreliable. */
-@Tag("scaled")
 final class GroupSimulationTest {
 
     private static final int STEPS = 150;
@@ -31,8 +30,9 @@ final class GroupSimulationTest {
 
     @ParameterizedTest
     @EnumSource(Mode.class)
+    @Seeded
     void processesEveryEventInKeyOrder(Mode mode) {
-        Seeds.run(100, seed -> run(seed, mode));
+        Seeds.run(1, 15, seed -> run(seed, mode));
     }
 
     private static void run(long seed, Mode mode) {

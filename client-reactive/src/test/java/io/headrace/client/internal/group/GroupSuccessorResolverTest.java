@@ -17,6 +17,8 @@ import io.headrace.client.spi.GeneratedStream.Cut;
 import io.headrace.client.spi.ReadFrontier;
 import io.headrace.client.spi.SegmentStatus;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads generated histories through a group's state, which is repeatedly reset to its own checkpoints. */
 final class GroupSuccessorResolverTest {
-    private static final int SEEDS = 300;
     private static final StreamName STREAM = StreamName.of("sc/st");
     private static final GroupConfig CONFIG = new GroupConfig(ReaderGroupConfiguration.of(STREAM), new UUID(1, 2), 0);
     private static final String READER = "r";
@@ -82,14 +83,9 @@ final class GroupSuccessorResolverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Seeded
     void readsEveryEventOnceInKeyOrder(boolean isBounded) {
-        for (int seed = 0; seed < SEEDS; seed++) {
-            try {
-                run(new Random(seed), isBounded);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed, e);
-            }
-        }
+        Seeds.run(30, 300, seed -> run(new Random(seed), isBounded));
     }
 
     private static void run(Random random, boolean isBounded) {

@@ -7,6 +7,8 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.headrace.client.internal.write.KeyRangeMap;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -110,8 +112,9 @@ final class SendWindowTest {
     }
 
     @Test
+    @Seeded
     void storesEachEventOnceAndInKeyOrderDespiteFaults() {
-        for (int seed = 0; seed < 300; seed++) {
+        Seeds.run(20, 300, seed -> {
             Random random = new Random(seed);
             StreamModel model = new StreamModel();
             model.scale(4);
@@ -121,13 +124,13 @@ final class SendWindowTest {
             model.offer(1, (int) Collections.max(model.log).longValue(), true);
             model.drain();
 
-            assertThat(model.log).as("seed %d", seed).hasSize((int) model.events.accepted());
+            assertThat(model.log).hasSize((int) model.events.accepted());
             Map<Long, Long> lastByKey = new HashMap<>();
-            assertThat(model.log).as("seed %d", seed).allMatch(sequence -> {
+            assertThat(model.log).allMatch(sequence -> {
                 Long previous = lastByKey.put(sequence % KEYS, sequence);
                 return previous == null ? sequence <= KEYS : sequence == previous + KEYS;
             });
-        }
+        });
     }
 
     private static void step(StreamModel model, Random random) {

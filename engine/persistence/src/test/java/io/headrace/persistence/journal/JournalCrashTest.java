@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.journal.JournalRecovery.RecoveryResult;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -18,8 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests journal recovery after disk and power failures at arbitrary points. */
 class JournalCrashTest {
@@ -27,16 +27,16 @@ class JournalCrashTest {
     private static final int MAX_FRAME_BYTES = 12 << 10;
     private static final List<String> PARTITIONS = List.of("segments-0", "segments-1", "streams-0");
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3})
-    void preservesCommittedFramesAcrossCrashes(int seed) throws IOException {
-        for (int iteration = 0; iteration < 50; iteration++) {
-            SimulatedServer server = new SimulatedServer(100L * seed + iteration);
+    @Test
+    @Seeded
+    void preservesCommittedFramesAcrossCrashes() {
+        Seeds.run(6, 200, seed -> {
+            SimulatedServer server = new SimulatedServer(seed);
             for (int start = 0; start < 8; start++) {
                 server.runUntilFailure();
             }
             server.recoverAndVerify();
-        }
+        });
     }
 
     @Test

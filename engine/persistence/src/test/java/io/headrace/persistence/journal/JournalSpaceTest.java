@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -96,6 +97,7 @@ class JournalSpaceTest {
 
     /** Its frames may hold data that has been flushed already, so a copy would write that data again. */
     @Test
+    @Tag("long")
     void asksIdlePartitionToTruncateBeforeCopyingItsFrames() throws IOException {
         try (JournalLogStore store = JournalLogStore.open(new MemoryDirectory(1), LARGE, reason -> {})) {
             PartitionLog quiet = owner.open(store, "quiet");
@@ -216,6 +218,7 @@ class JournalSpaceTest {
     /** Repeatedly appends, truncates, copies frames and reuses files until the disk fails. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+    @Tag("long")
     void preservesLiveFramesAcrossCrashes(int seed) throws IOException {
         Random random = new Random(seed);
         MemoryDirectory disk = new MemoryDirectory(seed);

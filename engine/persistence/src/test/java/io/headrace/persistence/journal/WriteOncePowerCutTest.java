@@ -23,11 +23,13 @@ class WriteOncePowerCutTest {
     private static final int MAX_STEPS = 3_000;
 
     @Test
+    @Tag("long")
     void survivesPowerCutAfterEveryFileOperation() throws IOException {
         run(1, 60, 1, 0.02);
     }
 
     @Test
+    @Tag("long")
     void survivesKillsAndErrorsFollowedByPowerCuts() throws IOException {
         run(2, 300, 23, 0.08);
     }

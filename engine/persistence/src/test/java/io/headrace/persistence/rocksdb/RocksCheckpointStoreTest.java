@@ -446,6 +446,7 @@ class RocksCheckpointStoreTest {
 
     /** Requires root to mount a tmpfs. */
     @Test
+    @Tag("long")
     void resumesWritesAfterDiskSpaceIsFreed() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
         assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk.toString()), "mounting requires root");
@@ -643,6 +644,7 @@ class RocksCheckpointStoreTest {
     }
 
     @Test
+    @Tag("long")
     void keepsManifestSizeIndependentOfNumberOfCheckpoints() {
         int checkpoints = 50;
         try (TestCheckpointOwner first = owner(1)) {

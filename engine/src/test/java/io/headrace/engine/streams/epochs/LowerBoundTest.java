@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.epochs.StreamCuts.Order;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -73,12 +75,13 @@ class LowerBoundTest {
 
     /** The bound is a valid cut that equals the earliest input position for every key. */
     @Test
+    @Seeded
     void boundsRandomReaderPositions() {
-        for (int seed = 0; seed < 2_000; seed++) {
+        Seeds.run(200, 2_000, seed -> {
             RandomStreamHistory histories = new RandomStreamHistory(seed);
             List<StreamCut> cuts = new ArrayList<>();
-            for (int i = 1 + seed % 4; i >= 0; i--) {
-                cuts.add(histories.readUpTo(seed % 40));
+            for (long i = 1 + seed % 4; i >= 0; i--) {
+                cuts.add(histories.readUpTo((int) (seed % 40)));
             }
             StreamCut bound = LowerBound.of(histories.graph(), cuts);
             assertThat(bound).isNotNull();
@@ -86,12 +89,12 @@ class LowerBoundTest {
                 return;
             }
             assertThat(StreamCuts.isValid(histories.graph(), bound))
-                    .as("seed %d: bound %s for cuts %s", seed, bound, cuts)
+                    .as("bound %s for cuts %s", bound, cuts)
                     .isTrue();
             for (StreamCut cut : cuts) {
                 assertThat(StreamCuts.isValid(histories.graph(), cut)).isTrue();
                 assertThat(StreamCuts.compare(histories.graph(), cut, bound))
-                        .as("seed %d: bound %s for cuts %s", seed, bound, cuts)
+                        .as("bound %s for cuts %s", bound, cuts)
                         .isEqualTo(Order.EQUAL_OR_AFTER);
             }
             for (double point : histories.points()) {
@@ -99,8 +102,8 @@ class LowerBoundTest {
                         .map(cut -> histories.entryAt(cut, point))
                         .min(Map.Entry.<Long, Long>comparingByKey().thenComparing(Map.Entry.comparingByValue()))
                         .orElseThrow();
-                assertThat(histories.entryAt(bound, point)).as("seed %d", seed).isEqualTo(lowest);
+                assertThat(histories.entryAt(bound, point)).isEqualTo(lowest);
             }
-        }
+        });
     }
 }

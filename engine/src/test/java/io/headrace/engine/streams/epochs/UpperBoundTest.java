@@ -6,6 +6,8 @@ import static io.headrace.engine.streams.epochs.EpochExamples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.streams.api.StreamCut;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -61,18 +63,19 @@ class UpperBoundTest {
 
     /** The bound covers each key exactly once, precedes no input position, and is independent of the input order. */
     @Test
+    @Seeded
     void boundsRandomWriterPositions() {
-        for (int seed = 0; seed < 2_000; seed++) {
+        Seeds.run(200, 2_000, seed -> {
             RandomStreamHistory histories = new RandomStreamHistory(seed);
             List<StreamCut> positions = new ArrayList<>();
-            for (int i = seed % 5; i >= 0; i--) {
+            for (long i = seed % 5; i >= 0; i--) {
                 positions.add(histories.writerPosition());
             }
             StreamCut bound = UpperBound.of(histories.graph(), positions);
             for (double point : histories.points()) {
                 List<Long> segments = covering(histories.graph(), bound, point);
                 assertThat(segments)
-                        .as("seed %d: bound %s for positions %s", seed, bound, positions)
+                        .as("bound %s for positions %s", bound, positions)
                         .hasSize(1);
                 long segment = segments.get(0);
                 long offset = bound.offsets().getOrDefault(segment, -1L);
@@ -80,7 +83,7 @@ class UpperBoundTest {
                     for (long other : covering(histories.graph(), position, point)) {
                         long otherOffset = position.offsets().getOrDefault(other, -1L);
                         assertThat(other < segment || (other == segment && otherOffset <= offset))
-                                .as("seed %d: bound %s for positions %s", seed, bound, positions)
+                                .as("bound %s for positions %s", bound, positions)
                                 .isTrue();
                     }
                 }
@@ -89,7 +92,7 @@ class UpperBoundTest {
             Collections.shuffle(shuffled, new Random(seed));
             assertThat(UpperBound.of(histories.graph(), shuffled)).isEqualTo(bound);
             assertThat(UpperBound.of(histories.graph(), List.of(bound))).isEqualTo(bound);
-        }
+        });
     }
 
     private static List<Long> covering(EpochGraph graph, StreamCut cut, double point) {

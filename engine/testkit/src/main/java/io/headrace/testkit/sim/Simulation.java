@@ -131,8 +131,8 @@ public final class Simulation {
      * the code under test swallows it.
      */
     public AssertionError violation(String message) {
-        AssertionError error = new AssertionError(
-                message + " [at " + micros + " us, step " + steps + "; reproduce with -Dheadrace.seed=" + seed + "]");
+        AssertionError error =
+                new AssertionError(message + " [at " + micros + " us, step " + steps + ", seed " + seed + "]");
         if (violation == null) {
             violation = error;
         }

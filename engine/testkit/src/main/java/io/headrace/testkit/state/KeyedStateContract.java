@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.engine.state.ByteMap;
 import io.headrace.engine.state.ByteScan;
 import io.headrace.engine.state.KeyedState;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -101,10 +103,11 @@ public abstract class KeyedStateContract {
     }
 
     @Test
+    @Seeded
     void matchesTreeMapUnderRandomOperations() {
-        for (int seed = 0; seed < 20; seed++) {
+        Seeds.run(2, 20, seed -> {
             Random random = new Random(seed);
-            ByteMap tested = state.map(100 + seed);
+            ByteMap tested = empty().map(100);
             TreeMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
             for (int step = 0; step < 2000; step++) {
                 byte[] key = new byte[random.nextInt(4)];
@@ -125,7 +128,7 @@ public abstract class KeyedStateContract {
                 assertThat(tested.get(key)).isEqualTo(model.get(key));
             }
             assertSame(tested, model, new byte[0], Integer.MAX_VALUE);
-        }
+        });
     }
 
     private static void assertSame(ByteMap tested, NavigableMap<byte[], byte[]> model, byte[] from, int limit) {

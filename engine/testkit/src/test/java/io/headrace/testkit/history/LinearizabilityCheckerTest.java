@@ -3,8 +3,11 @@ package io.headrace.testkit.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -158,9 +161,10 @@ class LinearizabilityCheckerTest {
 
     /** Generates random histories with overlapping calls and lost responses, then corrupts one response. */
     @Test
+    @Seeded
     void checksLongRandomHistories() {
-        int corrupted = 0;
-        for (int seed = 0; seed < 200; seed++) {
+        IntSummaryStatistics corrupted = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(20, 200, seed -> {
             Random random = new Random(seed);
             history.clear();
             int value = 0;
@@ -192,9 +196,9 @@ class LinearizabilityCheckerTest {
                         index,
                         new Operation<>("r", operation.input(), 1000, operation.invoked(), operation.returned()));
                 assertNotLinearizable();
-                corrupted++;
             }
-        }
-        assertThat(corrupted).isGreaterThan(20);
+            corrupted.accept(operation.input() instanceof Input.Read ? 1 : 0);
+        });
+        seeds.assertCoverage(() -> assertThat(corrupted.getAverage()).isGreaterThan(0.1));
     }
 }

@@ -3,23 +3,25 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import org.junit.jupiter.api.Test;
 
 class JournalSimulationTest {
 
     @Test
-    @Tag("scaled")
+    @Seeded
     void appliesAcknowledgedOperationsExactlyOnce() {
         long[] totals = new long[3];
-        SimulationRunner.run(200, seed -> {
+        Seeds seeds = SimulationRunner.run(4, 30, seed -> {
             JournalSimulation run = new JournalSimulation(seed);
             run.run();
             totals[0] += run.history.replies;
             totals[1] += run.history.payloads;
             totals[2] += run.cluster.partition.recoveries();
         });
-        assertThat(totals).as("replies, payloads read, recoveries").doesNotContain(0);
+        seeds.assertCoverage(() ->
+                assertThat(totals).as("replies, payloads read, recoveries").doesNotContain(0));
     }
 
     @Test

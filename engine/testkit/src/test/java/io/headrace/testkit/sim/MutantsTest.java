@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.headrace.engine.partition.ForwardingTurn;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
@@ -14,9 +12,9 @@ import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
 import io.headrace.engine.tables.TableKey;
 import io.headrace.engine.tables.TableRecord;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ResourceLeakDetector;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -254,15 +252,7 @@ class MutantsTest {
     }
 
     private static void assertDetected(LongFunction<Runnable> mutant) {
-        List<String> violations = new ArrayList<>();
-        for (long seed = 1; seed <= SEEDS && violations.isEmpty(); seed++) {
-            try {
-                mutant.apply(seed).run();
-            } catch (AssertionError violation) {
-                violations.add("seed " + seed + ": " + violation.getMessage());
-            }
-        }
-        assertThat(violations).as("violations within %d seeds", SEEDS).isNotEmpty();
+        Seeds.assertAnyFails(SEEDS, seed -> mutant.apply(seed).run());
     }
 
     /** Sends replies without waiting for a commit. */

@@ -3,19 +3,19 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("scaled")
 class SegmentsSimulationTest {
 
     @Test
+    @Seeded
     void preservesDataInLongTermStorage() {
         Map<String, Integer> operationCounts = new TreeMap<>();
-        // Few seeds merge chunks, and the default tier must include one.
-        SimulationRunner.run(200, seed -> {
+        Seeds seeds = SimulationRunner.run(1, 30, seed -> {
             SegmentsSimulation run = SegmentsSimulation.tiered(seed);
             run.run();
             if (run.tier != null) {
@@ -23,20 +23,22 @@ class SegmentsSimulationTest {
                         (operation, times) -> operationCounts.merge(operation, times, Integer::sum));
             }
         });
-        assertThat(operationCounts)
-                .containsKeys("identity", "create", "write", "put", "read", "seal", "list", "merge", "delete");
+        seeds.assertCoverage(() -> assertThat(operationCounts)
+                .containsKeys("identity", "create", "write", "put", "read", "seal", "list", "merge", "delete"));
     }
 
     @Test
+    @Seeded
     void storesEventsExactlyOnceAndInOrder() {
         long[] totals = new long[3];
-        SimulationRunner.run(100, seed -> {
+        Seeds seeds = SimulationRunner.run(1, 15, seed -> {
             SegmentsSimulation run = new SegmentsSimulation(seed);
             run.run();
             totals[0] += run.world.history.appends;
             totals[1] += run.world.history.readBytes;
             totals[2] += run.cluster.partition.recoveries();
         });
-        assertThat(totals).as("appends, bytes read, recoveries").doesNotContain(0);
+        seeds.assertCoverage(
+                () -> assertThat(totals).as("appends, bytes read, recoveries").doesNotContain(0));
     }
 }

@@ -10,10 +10,13 @@ import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentReply.EventsWalked.Outcome;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -24,10 +27,10 @@ final class StagedEventsSimulationTest {
     private static final String PARENT = "s/t/0";
 
     @Test
+    @Seeded
     void mergesOnlyWholeEvents() {
-        long first = Long.getLong("headrace.seed", 1);
-        int merged = 0;
-        for (long seed = first; seed < first + 20; seed++) {
+        IntSummaryStatistics merged = new IntSummaryStatistics();
+        Seeds seeds = Seeds.run(3, 20, seed -> {
             Simulation simulation = new Simulation(seed);
             PartitionSimulation<SegmentCommand, SegmentReply> cluster =
                     new PartitionSimulation<>(simulation, (loop, self) -> SimulatedTier.untiered(), faults -> {});
@@ -36,9 +39,9 @@ final class StagedEventsSimulationTest {
             cluster.runWithFaults(500_000);
             stager.isFinishing = true;
             cluster.heal(() -> stager.isDone);
-            merged += stager.merged;
-        }
-        assertThat(merged).isPositive();
+            merged.accept(stager.merged);
+        });
+        seeds.assertCoverage(() -> assertThat(merged.getSum()).isPositive());
     }
 
     /** Carries on after every failure, so pieces get lost and merges reach owners that have not seen the appends. */

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.sim;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.TableChange;
 import io.headrace.codecs.wire.TableWatchCursor;
@@ -16,6 +16,7 @@ import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
 import io.headrace.engine.tables.TableReply;
 import io.headrace.engine.tables.TableReply.WatchPage;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.util.ResourceLeakDetector;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -130,9 +130,7 @@ class TableWatchMutantsTest {
     }
 
     private static void assertDetected(String violation, LongFunction<TablesSimulation> mutant) {
-        assertThatThrownBy(
-                        () -> LongStream.rangeClosed(1, SEEDS).mapToObj(mutant).forEach(TablesSimulation::run))
-                .isInstanceOf(AssertionError.class)
+        assertThat(Seeds.assertAnyFails(SEEDS, seed -> mutant.apply(seed).run()))
                 .hasMessageContaining(violation);
     }
 

@@ -3,16 +3,17 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import org.junit.jupiter.api.Test;
 
-@Tag("scaled")
 class TablesSimulationTest {
 
     @Test
+    @Seeded
     void keepsCallsLinearizableAndViewsEqualToTable() {
         long[] totals = new long[4];
-        SimulationRunner.run(50, seed -> {
+        Seeds seeds = SimulationRunner.run(1, 7, seed -> {
             TablesSimulation run = new TablesSimulation(seed);
             run.run();
             totals[0] += run.world.size();
@@ -20,8 +21,8 @@ class TablesSimulationTest {
             totals[2] += run.cluster.partition.recoveries();
             totals[3] += run.watchers.get(0).snapshots - 1;
         });
-        assertThat(totals)
+        seeds.assertCoverage(() -> assertThat(totals)
                 .as("calls, incomplete calls, recoveries, repeated snapshots")
-                .doesNotContain(0);
+                .doesNotContain(0));
     }
 }

@@ -32,6 +32,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -361,6 +362,7 @@ class TieringTest {
      * writes.
      */
     @Test
+    @Tag("long")
     void overlapsLogReadsWithChunkWrites() {
         create("a");
         tier.storage.setUnavailable(true);
@@ -559,6 +561,7 @@ class TieringTest {
 
     @ParameterizedTest
     @CsvSource({"true, 4096, 0", "true, 4095, 1", "false, 4096, 1"})
+    @Tag("long")
     void mergesLargeChunksOnlyIfStorageCopiesData(boolean referencesLog, int chunkKib, int merges) {
         TierLimits limits = new TierLimits(8 << 20, 8 << 20, 32 << 20, 4, 4, 1_000, 2);
         StorageTraits traits = new StorageTraits(true, 4, 1, true, referencesLog, false);

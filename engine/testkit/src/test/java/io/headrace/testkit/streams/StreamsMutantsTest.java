@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.testkit.streams;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.calls.CallStamp.Progress;
@@ -17,6 +15,7 @@ import io.headrace.engine.streams.api.SegmentCallSender;
 import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.sim.ForwardingMachine;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ResourceLeakDetector;
@@ -350,15 +349,7 @@ class StreamsMutantsTest {
     }
 
     private static void assertDetected(Supplier<Mutation> mutant) {
-        List<String> violations = new ArrayList<>();
-        for (long seed = 1; seed <= SEEDS && violations.isEmpty(); seed++) {
-            try {
-                new StreamsSimulation(seed, mutant.get()).run();
-            } catch (AssertionError violation) {
-                violations.add("seed " + seed + ": " + violation.getMessage());
-            }
-        }
-        assertThat(violations).as("violations within %d seeds", SEEDS).isNotEmpty();
+        Seeds.assertAnyFails(SEEDS, seed -> new StreamsSimulation(seed, mutant.get()).run());
     }
 
     private static final class NoOpReplyTo<R> implements ReplyTo<R> {

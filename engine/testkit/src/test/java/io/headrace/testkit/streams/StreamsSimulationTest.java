@@ -3,6 +3,8 @@ package io.headrace.testkit.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.sim.SimulationRunner;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -10,10 +12,10 @@ import org.junit.jupiter.api.Test;
 class StreamsSimulationTest {
 
     @Test
-    @Tag("scaled")
+    @Seeded
     void preservesStreamInvariantsUnderFaults() {
         long[] totals = new long[9];
-        SimulationRunner.run(250, seed -> {
+        Seeds seeds = SimulationRunner.run(1, 37, seed -> {
             StreamsSimulation run = new StreamsSimulation(seed);
             run.run();
             totals[0] += run.world.streamsHistory.replies;
@@ -26,34 +28,37 @@ class StreamsSimulationTest {
             totals[7] += run.world.streamsHistory.decisions;
             totals[8] += run.world.streamsHistory.repeatedCheckpoints;
         });
-        assertThat(totals)
+        seeds.assertCoverage(() -> assertThat(totals)
                 .as("replies, appends, bytes read, merges, writer timestamps, streams with watermarks and"
                         + " retention, decisions, repeated checkpoints")
-                .doesNotContain(0);
+                .doesNotContain(0));
     }
 
     @Test
+    @Tag("long")
     void repeatsAuditIfRetentionDeletesSegmentsMeanwhile() {
         SimulationRunner.runWithLeakCheck(() -> new StreamsSimulation(94843219600462L).run());
     }
 
     /** Uses several seeds to verify that a run does not depend on earlier runs in the same process. */
     @Test
+    @Seeded
+    @Tag("long")
     void producesIdenticalRunForSameSeed() {
-        SimulationRunner.runWithLeakCheck(() -> {
-            for (long seed = 3; seed <= 6; seed++) {
-                StreamsSimulation first = new StreamsSimulation(seed);
-                first.run();
-                StreamsSimulation second = new StreamsSimulation(seed);
-                second.run();
+        Seeds.runFixed(
+                4,
+                seed -> SimulationRunner.runWithLeakCheck(() -> {
+                    StreamsSimulation first = new StreamsSimulation(seed);
+                    first.run();
+                    StreamsSimulation second = new StreamsSimulation(seed);
+                    second.run();
 
-                assertThat(second.simulation.steps()).isEqualTo(first.simulation.steps());
-                assertThat(second.simulation.micros()).isEqualTo(first.simulation.micros());
-                for (int i = 0; i < first.world.streams.size(); i++) {
-                    assertThat(second.world.streams.get(i).replayAll())
-                            .isEqualTo(first.world.streams.get(i).replayAll());
-                }
-            }
-        });
+                    assertThat(second.simulation.steps()).isEqualTo(first.simulation.steps());
+                    assertThat(second.simulation.micros()).isEqualTo(first.simulation.micros());
+                    for (int i = 0; i < first.world.streams.size(); i++) {
+                        assertThat(second.world.streams.get(i).replayAll())
+                                .isEqualTo(first.world.streams.get(i).replayAll());
+                    }
+                }));
     }
 }

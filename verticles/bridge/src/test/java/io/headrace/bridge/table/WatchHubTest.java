@@ -11,6 +11,8 @@ import io.headrace.client.TablePosition;
 import io.headrace.client.TableVersion;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.JsonBody;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -24,10 +26,10 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class WatchHubTest {
-    private static final int SEEDS = Integer.getInteger("headrace.seeds", 60);
     private static final int READERS = 2;
 
     private final List<Peer> peers = new ArrayList<>();
@@ -46,8 +48,9 @@ final class WatchHubTest {
     }
 
     @Test
+    @Seeded
     void viewsConvergeWithoutDecreasingVersionsThroughStallsFailoversAndReconnects() {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        Seeds.run(2, 60, seed -> {
             table = new SimulatedTable(seed);
             gateways.addAll(List.of(new Gateway(2 << 10), new Gateway(1 << 20)));
             watchPrefix("");
@@ -57,16 +60,14 @@ final class WatchHubTest {
             }
             peers.forEach(Peer::unblock);
             table.run(20_000);
-            assertThat(table.openReads).as("reads with seed %d", seed).isLessThanOrEqualTo(gateways.size());
+            assertThat(table.openReads).as("reads").isLessThanOrEqualTo(gateways.size());
             for (Peer peer : peers) {
-                assertThat(peer.errors).as("seed %d", seed).isEmpty();
-                assertThat(peer.view).as("seed %d", seed).isEqualTo(table.versions(peer.isSelected));
-                assertThat(peer.view.values())
-                        .as("seed %d", seed)
-                        .allMatch(TablePosition.parse(peer.position)::includes);
+                assertThat(peer.errors).isEmpty();
+                assertThat(peer.view).isEqualTo(table.versions(peer.isSelected));
+                assertThat(peer.view.values()).allMatch(TablePosition.parse(peer.position)::includes);
             }
             releaseEverything();
-        }
+        });
     }
 
     private void act() {
@@ -92,6 +93,7 @@ final class WatchHubTest {
     }
 
     @Test
+    @Tag("long")
     void resumesTenThousandWatchesWithinReadBudgetAndWakesOnlyMatchingOnes() {
         gateways.add(new Gateway(1 << 20));
         for (int user = 0; user < 10_000; user++) {

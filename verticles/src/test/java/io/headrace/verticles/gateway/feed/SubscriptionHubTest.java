@@ -16,6 +16,8 @@ import io.headrace.formats.EventFilter;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.StreamCursor;
 import io.headrace.testkit.leak.LeavesBudgetsInUse;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -34,14 +36,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @LeavesBudgetsInUse("the simulation stops with open subscriptions")
 final class SubscriptionHubTest {
     private static final long MEMORY_BYTES = 4 << 20;
-    private static final int SEEDS = Integer.getInteger("headrace.seeds", 60);
 
     private SimulatedStream stream = new SimulatedStream(1);
     private SubscriptionHub hub = newHub(MEMORY_BYTES);
 
     @Test
+    @Seeded
     void deliversEveryEventOnceAndInKeyOrderThroughScalingStallsAndReconnects() {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        Seeds.run(2, 60, seed -> {
             stream = new SimulatedStream(seed);
             hub = newHub(MEMORY_BYTES << seed % 3);
             List<Peer> peers = new ArrayList<>(List.of(new Peer(ReadFrom.earliest())));
@@ -51,17 +53,17 @@ final class SubscriptionHubTest {
             }
             peers.forEach(Peer::unblock);
             stream.run(300_000);
-            assertThat(stream.readers).as("readers with seed %d", seed).hasSize(1);
+            assertThat(stream.readers).as("readers").hasSize(1);
             for (Peer peer : peers) {
-                assertThat(peer.errors).as("seed %d", seed).isEmpty();
-                assertThat(peer.selected(peer.received)).as("seed %d", seed).isEqualTo(peer.selected(stream.written));
-                assertThat(peer.caughtUp).as("seed %d", seed).isOne();
+                assertThat(peer.errors).isEmpty();
+                assertThat(peer.selected(peer.received)).isEqualTo(peer.selected(stream.written));
+                assertThat(peer.caughtUp).isOne();
             }
             stream.seal();
             stream.run(10_000);
             assertThat(peers).allMatch(peer -> peer.hasEnded);
             assertThat(hub.reservedBytes()).isZero();
-        }
+        });
     }
 
     private void act(List<Peer> peers) {

@@ -127,7 +127,7 @@ final class SegmentLedgerSimulation {
     private int failureCount;
     private boolean isOutOfOrder;
 
-    SegmentLedgerSimulation(int seed, FailureMode failureMode, Set<Rule> disabledRules) {
+    SegmentLedgerSimulation(long seed, FailureMode failureMode, Set<Rule> disabledRules) {
         this.random = new Random(seed);
         this.failureMode = failureMode;
         this.disabledRules = disabledRules;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.flink.source.SegmentLedgerSimulation.FailureMode;
 import io.headrace.flink.source.SegmentLedgerSimulation.Outcome;
 import io.headrace.flink.source.SegmentLedgerSimulation.Rule;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,12 +26,10 @@ final class SegmentLedgerTest {
 
     @ParameterizedTest
     @EnumSource
+    @Seeded
     void readsExactlyOnceInOrder(FailureMode failures) {
-        for (int seed = 0; seed < RUNS; seed++) {
-            assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
-                    .as("seed %s", seed)
-                    .isEqualTo(Outcome.CORRECT);
-        }
+        Seeds.run(100, RUNS, seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
+                .isEqualTo(Outcome.CORRECT));
     }
 
     @ParameterizedTest
@@ -43,9 +43,9 @@ final class SegmentLedgerTest {
         "WAIT_FOR_CHECKPOINT, PARTIAL"
     })
     void failsWhenAnyRuleIsDisabled(Rule disabled, FailureMode failures) {
-        assertThat(IntStream.range(0, RUNS)
-                        .mapToObj(seed -> new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run()))
-                .anyMatch(outcome -> outcome != Outcome.CORRECT);
+        Seeds.assertAnyFails(
+                RUNS, seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run())
+                        .isEqualTo(Outcome.CORRECT));
     }
 
     @Test

@@ -19,4 +19,9 @@ public enum TestTier {
     public static int size(int reduced, int full) {
         return current() == SOAK ? full : reduced;
     }
+
+    /** Returns the size of a workload in the current tier. */
+    public static int size(int inDefault, int inLong, int inSoak) {
+        return current() == DEFAULT ? inDefault : size(inLong, inSoak);
+    }
 }
