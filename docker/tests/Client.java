@@ -48,9 +48,10 @@ import java.util.logging.Logger;
  * </pre>
  *
  * <p>Reads the server address and credentials from the same environment variables as {@code headrace}.
+ * The scope is $SCOPE, or "test".
  */
 public final class Client {
-    private static final String SCOPE = "test";
+    private static final String SCOPE = System.getenv().getOrDefault("SCOPE", "test");
     private static final int KEYS = 10;
     private static final int MAX_EVENTS = 1_000_000;
     private static final int HALF = 1_000;

@@ -49,7 +49,7 @@ bucket() {
 step "a Kubernetes cluster starts on three machines"
 docker_engine --iptables=false
 image
-old=registry.example/headrace:0.3.0 new=registry.example/headrace:0.4.0
+old=registry.example/headrace:0.4.0 new=registry.example/headrace:0.5.0
 docker tag headrace $new
 last=/previous
 [ -d $last ] || last=/images/headrace

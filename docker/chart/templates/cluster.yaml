@@ -43,8 +43,8 @@ data:
     "environment" $security "container" (dict "command" (list "bash" "-c") "readinessProbe" $probe)
     "own" $cluster.zookeeper) }}
 ---
-{{- /* Updates and evictions continue once the bookie has verified its ledgers. Version 0.3.0 has no HTTP port (status 7). */}}
-{{- $verified := "curl -fsSk https://127.0.0.1:3180/health/ready || { [ $? = 7 ] && </dev/tcp/127.0.0.1/3181; }" }}
+{{- /* Updates and evictions continue once the bookie has verified its ledgers. */}}
+{{- $verified := "curl -fsSk https://127.0.0.1:3180/health/ready" }}
 {{- $probe = dict "exec" (dict "command" (list "bash" "-c" $verified)) "periodSeconds" 5 "timeoutSeconds" 5 }}
 {{ include "pods" (dict "root" . "part" "bookie" "count" $cluster.bookies.count
     "command" (list "bookie" "--data" "bookie" "--host" "0.0.0.0" "--advertised-host" "$(POD)")
@@ -61,7 +61,6 @@ data:
 {{- /* Services briefly keep routing to a deleted pod, and the Pravega client backs off for a long time after a refused connection. */}}
 {{- $_ := set $container "lifecycle" (dict "preStop" (dict "exec" (dict "command" (list "sleep" "5")))) }}
 {{- with $cluster.tier2Secret }}{{ $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" .))) }}{{ end }}
-{{- /* Version 0.3.0 ignores an unknown variable, but would reject an unknown option. */}}
 {{- $environment := merge (dict "HEADRACE_SECURITY" (include "security" .) "HEADRACE_INTERNAL_HOST" "$(POD)") $security }}
 {{ include "pods" (dict "root" . "part" "node" "count" $cluster.nodes.count "command" $command "environment" $environment
     "container" $container "own" $cluster.nodes) }}

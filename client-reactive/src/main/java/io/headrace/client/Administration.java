@@ -63,8 +63,7 @@ public final class Administration {
 
     /**
      * Replaces a scope's settings. Existing streams keep their configuration. Fails with {@link NotFoundException} if the scope
-     * does not exist, with {@link RejectedException} if the settings are inconsistent or the server is Pravega or Headrace
-     * 0.3.0, or with {@link ConflictException} while a cluster is being upgraded from that version.
+     * does not exist, or with {@link RejectedException} if the settings are inconsistent or the server is Pravega.
      */
     public Completable configureScope(String scope, ScopeConfiguration settings) {
         return resources.loop().completable(() -> scopes.configure(scope, settings));
@@ -106,8 +105,8 @@ public final class Administration {
 
     /**
      * Lists the streams whose names start with a case-sensitive prefix, which may be empty. Internal streams are listed only if
-     * the prefix starts with an underscore. Fails with {@link NotFoundException} if the scope does not exist. With Pravega and
-     * Headrace 0.3.0, this fetches all names in the scope.
+     * the prefix starts with an underscore. Fails with {@link NotFoundException} if the scope does not exist. With Pravega,
+     * this fetches all names in the scope.
      */
     public Flowable<StreamName> streamsWithPrefix(String scope, String prefix) {
         NameRange range = NameRange.of(prefix);

@@ -9,7 +9,7 @@ import java.util.UUID;
  * Distinguishes a stream or key-value table from deleted ones of the same name. It never changes while the stream or
  * table exists. A mirror's copy has the same segment numbers as its source, but its own ID.
  *
- * @param id the unique ID; empty if the server is Pravega or Headrace 0.2.0 or earlier
+ * @param id the unique ID; empty if the server is Pravega
  * @param firstSegmentNumber the lowest segment number. A recreated stream continues the numbering of the deleted one.
  */
 public record StreamIdentity(Optional<UUID> id, int firstSegmentNumber) {

@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
  * The owner's description of a range of a checksummed chunk. It is stored in the chunk, so that the data can be
  * identified after the owner's metadata has been lost.
  *
- * <p>Labels and compressed records form one format revision, which version 0.3.0 cannot read. A storage therefore
+ * <p>Labels and compressed records form one format revision. A storage therefore
  * compresses only writes that have a label.
  *
  * @param offset the chunk offset of the first described byte

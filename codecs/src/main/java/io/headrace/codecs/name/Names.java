@@ -34,8 +34,7 @@ public final class Names {
     }
 
     /**
-     * Returns whether the name belongs to an anonymous producer, whose sequence numbers expire. Version 0.3.0 rejects
-     * these names, so it cannot look for their numbers in the wrong place.
+     * Returns whether the name belongs to an anonymous producer, whose sequence numbers expire.
      */
     public static boolean isEphemeralProducer(String name) {
         return name.startsWith("_") && isUserName(name.substring(1));

@@ -34,10 +34,6 @@ public final class ChunkCatalog {
     private long tag;
     private long firstWithChecksums;
     private String storage = "";
-    private boolean hasLabels;
-
-    /** Volatile: the frame that enabled labels, or 0 if that was before the restored checkpoint. */
-    private long labelsFrame;
 
     /** Volatile; see {@link #pollLayoutChange}. */
     private boolean hasLayoutChanged;
@@ -76,21 +72,6 @@ public final class ChunkCatalog {
             throw LogException.olderFormat("the partition");
         }
         firstWithChecksums = firstChunk;
-    }
-
-    /** Returns whether new chunk writes have labels; see {@link TierRecord.LabelsEnabled}. */
-    public boolean hasLabels() {
-        return hasLabels;
-    }
-
-    /** Returns the frame that enabled labels, or 0 if none has since the restored checkpoint. */
-    public long labelsFrame() {
-        return labelsFrame;
-    }
-
-    void enableLabels(long frame) {
-        hasLabels = true;
-        labelsFrame = frame;
     }
 
     /** Returns a chunk number higher than any recorded so far. */
@@ -213,7 +194,7 @@ public final class ChunkCatalog {
             setStorage(record.tag(), record.identity());
         });
         state.add(TierRecord.ChecksumsEnabled.class, (record, frame) -> enableChecksums(record.firstChunk()));
-        state.add(TierRecord.LabelsEnabled.class, (record, frame) -> enableLabels(frame));
+        state.add(TierRecord.LabelsEnabled.class, (record, frame) -> {});
         state.add(TierRecord.Flushed.class, this::applyFlushed);
         state.add(TierRecord.ChunkSealed.class, (record, frame) -> {
             // A chunk that has become unused is already stored as complete.

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * number, the next append could overtake it.
  *
  * <p>Durable row format: {@code i64 value}, followed by {@code i64 time | i64 offset} if the attribute may expire; see
- * {@link AttributeCleaner}. Version 0.3.0 ignores these two fields, and its rows never expire. Neither do values that
+ * {@link AttributeCleaner}. Rows without these two fields never expire. Neither do values that
  * were set while the attributes were inline.
  */
 final class SegmentAttributes {

@@ -70,7 +70,7 @@ public sealed interface SegmentReply {
      *
      * @param segmentId together with {@code offset}, the position of the next step; 0 at the end of the partition
      * @param intactBytes the number of bytes with valid checksums
-     * @param uncheckedBytes always 0, because all chunks have checksums; 0.3.0 nodes require this component
+     * @param uncheckedBytes always 0, because all chunks have checksums; 0.4.0 nodes require this component
      * @param damagedBytes the number of corrupt or missing bytes
      */
     record Verified(long segmentId, long offset, long intactBytes, long uncheckedBytes, long damagedBytes)

@@ -173,8 +173,6 @@ public final class SegmentsRepair {
         if (ranges.isEmpty()) {
             return;
         }
-        // An older server must refuse the result, because the chunks have labels.
-        state.repair(new TierRecord.LabelsEnabled());
         extendOver(segment, ranges);
         if (segment.extents == null) {
             return;

@@ -36,10 +36,10 @@ import java.util.List;
 final class SegmentsSnapshotFormat {
     private static final int BASELINE_VERSION = 2;
 
-    /** Has the same layout, and stands for {@link TierRecord.LabelsEnabled}. */
+    /** Has the same layout, but chunks may have labels. */
     private static final int LABELS_VERSION = 3;
 
-    /** Adds {@link InlineDataStore}, which is used only with labels. */
+    /** Adds {@link InlineDataStore}. */
     private static final int VERSION = 4;
 
     private SegmentsSnapshotFormat() {}
@@ -51,7 +51,7 @@ final class SegmentsSnapshotFormat {
             Varint.write(out, state.inline().next());
             Varint.write(out, state.inline().bytes());
         } else {
-            out.writeByte(state.chunks().hasLabels() ? LABELS_VERSION : BASELINE_VERSION);
+            out.writeByte(LABELS_VERSION);
         }
         Varint.write(out, state.nextId());
         writeChunks(state.chunks(), out);
@@ -125,10 +125,7 @@ final class SegmentsSnapshotFormat {
         int version = in.readUnsignedByte();
         if (version == VERSION) {
             state.inline().restore(Varint.read(in), Varint.read(in));
-        }
-        if (version == VERSION || version == LABELS_VERSION) {
-            state.chunks().enableLabels(0);
-        } else if (version != BASELINE_VERSION) {
+        } else if (version != LABELS_VERSION && version != BASELINE_VERSION) {
             throw version < VERSION
                     ? LogException.olderFormat("the partition")
                     : LogException.newerFormat("snapshot has unsupported version " + version + ", expected " + VERSION);

@@ -45,7 +45,7 @@ public sealed interface TierRecord extends SegmentRecord {
     @TypeId(36)
     record JoinEnded(long chunk, boolean joined) implements TierRecord {}
 
-    /** Precedes the first chunk, because 0.3.0 nodes require it. A number above 1 identifies unsupported older data. */
+    /** Precedes the first chunk, because 0.4.0 nodes require it. A number above 1 identifies unsupported older data. */
     @TypeId(40)
     record ChecksumsEnabled(long firstChunk) implements TierRecord {}
 
@@ -66,10 +66,7 @@ public sealed interface TierRecord extends SegmentRecord {
     @TypeId(50)
     record ChunkRewritten(long segment, long source, long chunk, long epoch, int length) implements TierRecord {}
 
-    /**
-     * Precedes the first chunk write with a {@link SegmentLabel}, which may also be compressed. Version 0.3.0 would report
-     * such chunks as corrupt, but refuses a partition with this record.
-     */
+    /** Has no effect. Version 0.4.0 logs it before its first chunk write with a {@link SegmentLabel}. */
     @TypeId(51)
     record LabelsEnabled() implements TierRecord {}
 

@@ -15,8 +15,7 @@ import java.util.Objects;
  * has at most one due time, in an index that a cursor follows. The time is replaced only when its check completes, so a new
  * owner repeats interrupted checks.
  *
- * <p>Due times cannot be logged before {@link Row.PagingRow}. Streams with a retention policy then stay at the start of the
- * index, to which the cursor returns once per period.
+ * <p>A stream with a retention policy but no due time is at the start of the index, to which the cursor returns once per period.
  */
 final class CheckScheduler {
 
@@ -140,7 +139,7 @@ final class CheckScheduler {
     private void schedule(StreamData stream, long atMillis, StreamsContext c) {
         // After a slow check, the requested time may be behind the cursor.
         long due = Math.max(atMillis, c.now() + 1);
-        if (c.state().cache.isPaged() && due != stream.dueMillis) {
+        if (due != stream.dueMillis) {
             c.put(new Row.DueRow(stream.name(), due));
             nextScanMillis = Math.min(nextScanMillis, due);
         }

@@ -11,7 +11,6 @@ import io.headrace.engine.streams.epochs.StreamCuts;
 import io.headrace.engine.streams.epochs.Watermark;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
 /**
  * Removes old epochs and their empty segments after a truncation. An epoch's age is measured from the start of the oldest
@@ -29,26 +28,16 @@ final class HistoryExpiry implements Workflow {
     private static final int SEGMENTS_PER_STEP = 10_000;
 
     private final WatermarkEmission emission;
-    private BooleanSupplier condition = () -> true;
 
     HistoryExpiry(WatermarkEmission emission) {
         this.emission = emission;
-    }
-
-    /** See {@link StreamsMachine#setHistoryExpiryCondition}. */
-    void setCondition(BooleanSupplier newCondition) {
-        condition = newCondition;
-    }
-
-    boolean isEnabled() {
-        return condition.getAsBoolean();
     }
 
     /** Expires the epochs that are due, if any. The stream must have no work in progress. */
     void begin(StreamData stream, StreamsContext c) {
         EpochGraph graph = stream.graph;
         int end = Math.min(oldestToRetain(stream, c.quota()), oldestInUse(stream));
-        if (end <= graph.first() || !isEnabled()) {
+        if (end <= graph.first()) {
             return;
         }
         List<Long> segments = new ArrayList<>();

@@ -70,10 +70,7 @@ final class MirroredStreamHandler implements Workflow {
 
     private final TypeTable<MirrorStep, StepHandler<MirrorStep>> steps = new TypeTable<>(MirrorStep.class);
 
-    private final HistoryExpiry expiry;
-
-    MirroredStreamHandler(HistoryExpiry expiry) {
-        this.expiry = expiry;
+    MirroredStreamHandler() {
         register(Begin.class, (command, stream, step, replyTo, c) -> c.reply(replyTo, state(stream)));
         register(Configure.class, MirroredStreamHandler::configure);
         register(Advance.class, MirroredStreamHandler::advance);
@@ -198,14 +195,6 @@ final class MirroredStreamHandler implements Workflow {
         }
         Epoch last = history.get(history.size() - 1);
         boolean hasExpiredEpochs = last.number() >= history.size();
-        if (hasExpiredEpochs && !expiry.isEnabled()) {
-            c.fail(
-                    replyTo,
-                    Code.FAILED_PRECONDITION,
-                    "cannot mirror stream " + name
-                            + " until all nodes of the target are upgraded: its first epochs have expired");
-            return;
-        }
         c.put(new StreamRow(name, StreamState.CREATING, history.get(0).createdMillis(), last.number(), 1));
         c.put(new MirrorRow(name, command.mirror()));
         c.put(new ConfigurationRow(name, begin.configuration()));

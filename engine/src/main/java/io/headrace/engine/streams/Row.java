@@ -327,8 +327,8 @@ sealed interface Row {
     record CallerRow(int slot, int caller, long owner, Progress progress) implements Row {}
 
     /**
-     * Moves idle streams from the snapshot to keyed rows. Version 0.3.0 cannot read this row or the following types, which
-     * may only be logged after it.
+     * Moves idle streams from the snapshot to keyed rows. It ends each snapshot, and an owner logs it if recovery did not find
+     * it: in a new partition, or one that version 0.3.0 wrote.
      */
     @TypeId(26)
     record PagingRow() implements Row {}

@@ -143,8 +143,6 @@ final class ScopeLifecycle implements Workflow {
             c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
         } else if (problem != null) {
             c.fail(replyTo, Code.INVALID_ARGUMENT, prefix + problem);
-        } else if (!c.state().cache.isPaged()) {
-            c.fail(replyTo, Code.FAILED_PRECONDITION, prefix + "the cluster uses older formats; complete its upgrade");
         } else if (!c.quota().allows(row, scope.configurationRow)) {
             c.failQuotaExceeded(replyTo);
         } else {

@@ -36,7 +36,7 @@ final class StreamCache {
     private final Set<StreamEntry> dirty = new LinkedHashSet<>();
     private long residentBytes;
     private long idleBytes;
-    private boolean isPaged;
+    private boolean isRestoring = true;
 
     /** Remains 0 during replay, so that the streams loaded by it are evicted soon afterwards. */
     private long nowMillis;
@@ -48,13 +48,16 @@ final class StreamCache {
         this.rows = rows;
     }
 
-    /** See {@link Row.PagingRow}. Until then, all streams are resident. */
-    boolean isPaged() {
-        return isPaged;
+    /**
+     * Returns whether {@link Row.PagingRow} is yet to be applied, which is only the case before recovery completes. All streams
+     * are then resident, and no keyed row is read.
+     */
+    boolean isRestoring() {
+        return isRestoring;
     }
 
     void enablePaging() {
-        isPaged = true;
+        isRestoring = false;
         List.copyOf(resident.values()).forEach(this::onChanged);
     }
 
@@ -72,7 +75,7 @@ final class StreamCache {
     StreamEntry load(StreamName name) {
         StreamEntry entry = find(name);
         if (entry == null) {
-            entry = isPaged ? rows.read(name.withoutMark()) : new StreamEntry(name.withoutMark());
+            entry = isRestoring ? new StreamEntry(name.withoutMark()) : rows.read(name.withoutMark());
             entries.put(entry.name, entry);
             link(entry);
         } else if (!entry.isResident) {
@@ -83,7 +86,7 @@ final class StreamCache {
 
     /** Checks that {@link #load} succeeds for all names. */
     void requireLoaded(List<StreamName> names) {
-        if (isPaged) {
+        if (!isRestoring) {
             rows.requireLoaded(names.stream()
                     .filter(name -> find(name) == null)
                     .map(StreamName::withoutMark)
@@ -94,14 +97,14 @@ final class StreamCache {
     void onChanged(StreamEntry entry) {
         unlink(entry);
         link(entry);
-        if (isPaged) {
+        if (!isRestoring) {
             dirty.add(entry);
         }
     }
 
     private void link(StreamEntry entry) {
         entry.chargedBytes = entry.heapBytes();
-        entry.isResident = isPaged ? entry.mustBeResident() : !entry.streams().isEmpty();
+        entry.isResident = isRestoring ? !entry.streams().isEmpty() : entry.mustBeResident();
         if (entry.isResident) {
             resident.put(entry.name, entry);
             residentBytes += entry.chargedBytes;

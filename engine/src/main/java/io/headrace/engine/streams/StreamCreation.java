@@ -29,8 +29,8 @@ import java.util.Optional;
  * Creates a stream: logs the stream and its first epoch, then creates its segments. The reply is sent once all steps have
  * completed.
  *
- * <p>Most streams never use their mark stream, so it is only listed until a command needs it. Before {@link Row.PagingRow},
- * it is created at once. Mark streams do not have mark streams, and a mirrored stream receives its own from the mirror.
+ * <p>Most streams never use their mark stream, so it is only listed until a command needs it.
+ * Mark streams do not have mark streams, and a mirrored stream receives its own from the mirror.
  */
 final class StreamCreation implements Workflow {
 
@@ -178,7 +178,7 @@ final class StreamCreation implements Workflow {
         c.put(new StreamRow(name, StreamState.CREATING, c.now(), 0, 1));
         c.put(new ConfigurationRow(name, configuration));
         c.put(new EpochRow(name, new Epoch(0, 0, c.now(), segments)));
-        if (c.state().cache.isPaged() && !name.isMark() && c.state().stream(name.mark()) == null) {
+        if (!name.isMark() && c.state().stream(name.mark()) == null) {
             c.put(new Row.DeferredMarkRow(name));
         }
         c.begin(new Subject.OfStream(name), new Work.CreateStream());

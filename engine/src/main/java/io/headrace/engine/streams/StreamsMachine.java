@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +67,6 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final HeapQuota quota;
     private final NodeBudget.Share cacheShare;
     private final CheckScheduler checks;
-    private BooleanSupplier pagingCondition = () -> true;
     private Supplier<Optional<String>> diskShortage = Optional::empty;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
@@ -95,7 +93,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final SubscriptionRenewal renewal = new SubscriptionRenewal();
     private final KeyValueTableLifecycle tables = new KeyValueTableLifecycle();
     private final TimeQueryHandler times = new TimeQueryHandler();
-    private final MirroredStreamHandler mirroring = new MirroredStreamHandler(expiry);
+    private final MirroredStreamHandler mirroring = new MirroredStreamHandler();
 
     /** Creates a state machine that has {@link StreamsOptions#heapBytes} to itself. */
     public StreamsMachine(
@@ -169,31 +167,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         state.cache.trim(cacheShare, maxStreams, workflows::usesEntry, autoScaling::onEvicted);
     }
 
-    /**
-     * Keeps all streams in the snapshot until a condition has held once, because version 0.3.0 cannot recover a partition
-     * afterwards. The condition is evaluated on the partition's event loop.
-     */
-    public void setPagingCondition(BooleanSupplier condition) {
-        pagingCondition = condition;
-    }
-
     /** Rejects new user streams while a supplier, which runs on the event loop, describes a lack of disk space. */
     public void setDiskShortage(Supplier<Optional<String>> shortage) {
         diskShortage = shortage;
-    }
-
-    private void enablePagingIfAllowed(StreamsContext c) {
-        if (!state.cache.isPaged() && pagingCondition.getAsBoolean()) {
-            c.put(new Row.PagingRow());
-        }
-    }
-
-    /**
-     * Lets epochs expire only while a condition holds, because version 0.3.0 cannot recover a partition afterwards. The
-     * condition is evaluated on the partition's event loop.
-     */
-    public void setHistoryExpiryCondition(BooleanSupplier condition) {
-        expiry.setCondition(condition);
     }
 
     /** Returns a view of the segments that this state refers to, for offline repair. */
@@ -481,6 +457,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         StreamsContext c = context(turn);
         // The epoch is stored outside the log, so owner numbers stay unique even if the log tail is lost.
         c.put(new OwnerRow(Math.max(state.owner() + 1, turn.epoch())));
+        if (state.cache.isRestoring()) {
+            c.put(new Row.PagingRow());
+        }
         workflows.initialize(state.owner(), turn.random().nextLong() >>> 2);
         scopes.createSystemScope(options, c);
         checks.recovered(c.now());
@@ -505,14 +484,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
             }
         }
         runReady(c);
-        // After an upgrade, an earlier switch would log the due times of all streams in this turn.
-        enablePagingIfAllowed(c);
     }
 
     @Override
     public void tick(Turn<StreamCommand, StreamReply> turn) {
         StreamsContext c = context(turn);
-        enablePagingIfAllowed(c);
         evict(EVICTION_CHECKS_PER_TICK, turn.now());
         quota.report(state.completed.bytes());
         waiters.tick(turn);

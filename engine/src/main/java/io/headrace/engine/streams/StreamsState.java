@@ -300,7 +300,7 @@ final class StreamsState {
         scopes.values().forEach(scope -> forEachRow(scope, consumer));
         cache.residentStreams().forEach(stream -> stream.forEachRow(consumer));
         subscribers.values().forEach(rows -> rows.values().forEach(consumer));
-        if (cache.isPaged()) {
+        if (!cache.isRestoring()) {
             // These come last: restoring the resident streams must not read keyed rows, and changes the counts.
             scopes.forEach((name, scope) ->
                     consumer.accept(new Row.StreamCountRow(name, scope.allStreams, scope.userStreams)));

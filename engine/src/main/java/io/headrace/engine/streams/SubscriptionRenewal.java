@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Resends each reader group's subscriptions after recovery. This restores subscriptions that version 0.1.0 dropped, or
- * that were lost when the stream's partition was rebuilt. Existing subscriptions keep their positions.
+ * Resends each reader group's subscriptions after recovery. This restores subscriptions that were lost
+ * when the stream's partition was rebuilt. Existing subscriptions keep their positions.
  */
 final class SubscriptionRenewal implements Workflow {
 

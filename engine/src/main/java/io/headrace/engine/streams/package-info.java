@@ -12,8 +12,8 @@
  * <p><b>Paging.</b> An idle stream is one keyed row and a few index keys ({@code StreamRows}). A command first loads its
  * stream into {@code StreamCache}, and is deferred if that needs the disk. Ticks, workflow steps and recovery cannot be
  * deferred, so streams with unfinished work are <em>resident</em>: they stay in memory and in the snapshot, like scopes, reader
- * groups and tables. A mark stream is stored with its stream, and is created on first use. During a rolling upgrade from
- * 0.3.0, all streams are resident; that version ignores the indexes, and restoring its snapshot rebuilds them.
+ * groups and tables. A mark stream is stored with its stream, and is created on first use. A snapshot of version 0.3.0
+ * contains all streams, and restoring it builds the indexes.
  *
  * <p><b>Workflows.</b> A change that involves segments or other partitions is a {@code Work} item, stored as a row
  * until it completes. Its {@code Workflow} ({@code StreamCreation}, {@code ScaleWorkflow}, {@code StreamUpdate},

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Pins the snapshot and row encodings. Changing these bytes requires a new format version. */
 class SnapshotFormatTest {
     private static final String SNAPSHOT_BYTES = """
-            02 07 05 69642dc3a9 0000000000001234 0e
+            03 07 05 69642dc3a9 0000000000001234 0e
             04 00
             01 0d 03 01 01 0b 69
             04 04 00
@@ -200,7 +200,7 @@ class SnapshotFormatTest {
 
     @Test
     void storesChecksumStartAndDamagedRanges() {
-        String vector = "02 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 01 01 03 0173 0a 14 1e 01 0178";
+        String vector = "03 01 00 0000000000000000 01 00 00 00 00 00 00 00 00 01 01 03 0173 0a 14 1e 01 0178";
         SegmentsState state = new SegmentsState(1);
         SegmentsSnapshotFormat.read(bytes(vector), state);
         assertThat(state.chunks().firstWithChecksums()).isEqualTo(1);

@@ -69,9 +69,6 @@ final class TieredPartition implements AutoCloseable {
     /** Number of idle segments that the next owner keeps in memory. */
     int idleSegments = 2;
 
-    /** Whether the cluster's feature level permits labels. */
-    boolean mayEnableLabels;
-
     /** The limits of the next owner. */
     InlineLimits inlineLimits = InlineLimits.of(0);
 
@@ -104,8 +101,6 @@ final class TieredPartition implements AutoCloseable {
         this.options = options;
         this.blocks = blocks;
         partition = start();
-        // Only now, so that a test can revoke it before the first tick.
-        mayEnableLabels = true;
     }
 
     private Partition<SegmentCommand, SegmentReply> start() {
@@ -148,7 +143,6 @@ final class TieredPartition implements AutoCloseable {
                         command -> tasks.add(() -> partition.submit(command, ignored)),
                         options,
                         blocks,
-                        () -> mayEnableLabels,
                         inlineLimits,
                         () -> mayInline,
                         now -> status = now),

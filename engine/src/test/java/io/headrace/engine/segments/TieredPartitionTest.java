@@ -13,9 +13,7 @@ import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.FaultyChunkStorage;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
-import io.headrace.tiering.SyncChunkClient;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.DirectoryStream;
@@ -51,28 +49,6 @@ class TieredPartitionTest {
     void toleratesStorageFaults(FaultyChunkStorage.Fault fault) {
         try (ChunkStorage storage = new FaultyChunkStorage(fileStorage(), 7, fault)) {
             TieredPartition.runLifecycle(storage);
-        }
-    }
-
-    @Test
-    void writesBaselineFormatsUntilLabelsArePermitted() {
-        try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = TieredPartition.inLockstep(storage, TieredPartition.OPTIONS)) {
-            SyncChunkClient chunks = new SyncChunkClient(storage);
-            for (boolean isPermitted : List.of(false, true)) {
-                partition.mayEnableLabels = isPermitted;
-                partition.openBoth();
-                partition.appendToBoth(1);
-                partition.status = TierStatus.NEW;
-                partition.assertBothFlushed();
-                ByteBuf snapshot = Unpooled.buffer();
-                partition.copyState().snapshot(snapshot);
-
-                assertThat(snapshot.getByte(0)).isEqualTo((byte) (isPermitted ? 3 : 2));
-                assertThat(chunks.list("").stream()
-                                .anyMatch(chunk -> !chunks.readLabels(chunk).isEmpty()))
-                        .isEqualTo(isPermitted);
-            }
         }
     }
 

@@ -37,19 +37,25 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Tests which commands are rejected when the heap quota is exhausted. Before an upgrade, idle streams fill it too. */
+/** Tests which commands are rejected when the heap quota is exhausted. */
 class HeapQuotaTest {
     private static final UUID GROUP = new UUID(4, 4);
 
     /** Creates a partition with capacity for about twenty streams, containing one stream, reader group and table. */
     private static StreamsHarness rig() {
-        StreamsHarness rig =
-                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withHeapBytes(80_000));
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(80_000));
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(createStream(S, 1))).isEqualTo(CreateStreamStatus.SUCCESS);
         assertThat(rig.execute(createGroup("g"))).isInstanceOf(ReaderGroupCreated.class);
         rig.execute(createTable("t"));
+        keepResident(rig, S);
         return rig;
+    }
+
+    /** Idle streams do not count towards the quota, but a stream with a writer's mark does. */
+    private static void keepResident(StreamsHarness rig, StreamName stream) {
+        assertThat(rig.execute(new StreamCommand.NoteTimestamp(stream, "w", 0, cut(0, 0))))
+                .isEqualTo(NoteTimestampStatus.SUCCESS);
     }
 
     private static StreamCommand createGroup(String name) {
@@ -64,11 +70,11 @@ class HeapQuotaTest {
         return new StreamName("s", "b" + number);
     }
 
-    /** Creates streams until one is rejected, and returns the number created. */
+    /** Creates resident streams until one is rejected, and returns the number created. */
     private static int fillWithStreams(StreamsHarness rig) {
         int streams = 0;
         while (rig.execute(createStream(stream(streams), 1)) == CreateStreamStatus.SUCCESS) {
-            streams++;
+            keepResident(rig, stream(streams++));
         }
         return streams;
     }
@@ -183,13 +189,12 @@ class HeapQuotaTest {
 
     @Test
     void completesStartedWorkThatExceedsQuota() {
-        StreamsHarness rig =
-                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withHeapBytes(1_500));
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(createGroup("g")))
                 .isInstanceOfSatisfying(ReaderGroupCreated.class, created -> assertThat(created.status())
                         .isEqualTo(StreamReply.CreateReaderGroupStatus.SUCCESS));
-        assertThat(rig.machine.heapUsage()).isGreaterThan(2);
+        assertThat(rig.machine.heapUsage()).isGreaterThan(1.5);
         assertThat(rig.rows(Row.WorkRow.class)).isEmpty();
     }
 }

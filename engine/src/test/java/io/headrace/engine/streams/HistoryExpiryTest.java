@@ -96,16 +96,6 @@ class HistoryExpiryTest {
     }
 
     @Test
-    void waitsForAllNodesToBeUpgraded() {
-        StreamsHarness rig = withStream(2);
-        rig.machine.setHistoryExpiryCondition(() -> false);
-
-        scaleAndTruncate(rig, 20, DAY);
-
-        assertThat(oldestEpoch(rig)).isZero();
-    }
-
-    @Test
     void servesRequestsThatNameExpiredSegments() {
         StreamsHarness rig = RetentionFixtures.rig(2, RetentionPolicy.Type.SIZE, 1, Long.MAX_VALUE);
         RetentionFixtures.subscribe(rig, "g", RetentionFixtures.GROUP);

@@ -13,13 +13,13 @@ import io.headrace.engine.streams.api.InternalCommand.AddSubscriber;
 import io.headrace.engine.streams.api.InternalCommand.EnsureStream;
 import io.headrace.engine.streams.api.InternalCommand.RemoveSubscriber;
 import io.headrace.engine.streams.api.InternalCommand.WorkflowCall;
+import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply.Outdated;
 import io.headrace.engine.streams.api.StreamReply.Subscribers;
 import io.headrace.engine.streams.api.StreamReply.SubscribersStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
-import io.headrace.engine.streams.api.StreamsOptions;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -28,21 +28,23 @@ import org.junit.jupiter.api.Test;
 class LateCallsTest {
     private static final UUID GROUP = new UUID(4, 4);
 
-    /** Before an upgrade, a workflow call creates each mark stream. */
     private static StreamsHarness withMarkStream() {
-        StreamsHarness rig = StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1));
+        StreamsHarness rig = new StreamsHarness();
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(createStream(S, 1));
+        rig.execute(new StreamCommand.GetHead(S.mark()));
         return rig;
     }
 
     @Test
     void ignoresLateCreateAfterDeletion() {
         StreamsHarness rig = withMarkStream();
+        rig.execute(new StreamCommand.CreateReaderGroup("s", "g", ReaderGroupConfiguration.forStreams(GROUP, 0, S)));
         WorkflowCall create = rig.streamCalls.stream()
                 .filter(call -> call.command() instanceof EnsureStream)
                 .findFirst()
                 .orElseThrow();
+        rig.execute(new StreamCommand.DeleteReaderGroup("s", "g", GROUP));
         rig.execute(new StreamCommand.SealStream(S));
         rig.execute(new StreamCommand.DeleteStream(S));
         assertThat(rig.execute(create)).isEqualTo(Outdated.INSTANCE);
@@ -57,6 +59,7 @@ class LateCallsTest {
         rig.execute(new StreamCommand.SealStream(S));
         rig.execute(new StreamCommand.DeleteStream(S));
         rig.execute(createStream(S, 1));
+        rig.execute(new StreamCommand.GetHead(S.mark()));
         for (WorkflowCall late : List.copyOf(rig.streamCalls)) {
             assertThat(rig.execute(late)).as("%s", late).isEqualTo(Outdated.INSTANCE);
         }

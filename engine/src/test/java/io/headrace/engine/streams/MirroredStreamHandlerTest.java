@@ -83,10 +83,6 @@ class MirroredStreamHandlerTest {
         StreamsHarness rig = new StreamsHarness();
         rig.execute(new StreamCommand.CreateScope("s"));
         MirrorStep begin = new MirrorStep.Begin(fixed(2), List.of(FIRST, MERGED));
-        rig.machine.setHistoryExpiryCondition(() -> false);
-        assertThat(applyStep(rig, begin)).isInstanceOf(StreamReply.Failed.class);
-
-        rig.machine.setHistoryExpiryCondition(() -> true);
         assertThat(applyStep(rig, begin)).isEqualTo(new Mirror(MIRROR, 2));
         rig.snapshot();
         rig.crash();

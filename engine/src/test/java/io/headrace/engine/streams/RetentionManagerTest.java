@@ -244,7 +244,7 @@ class RetentionManagerTest {
 
     @Test
     void reservesHeapForSamplesOfResidentStream() {
-        StreamsHarness rig = StreamsHarness.beforeUpgrade(EACH_SECOND.withHeapBytes(500_000));
+        StreamsHarness rig = new StreamsHarness(0, EACH_SECOND.withHeapBytes(500_000));
         rig.execute(new StreamCommand.CreateScope("s"));
         StreamConfiguration month = withRetention(32, RetentionPolicy.Type.TIME, 1_440_000, Long.MAX_VALUE);
         List<StreamName> admitted = new ArrayList<>();
@@ -252,6 +252,8 @@ class RetentionManagerTest {
                 rig.execute(new StreamCommand.CreateStream(name, month)) == StreamReply.CreateStreamStatus.SUCCESS;
                 name = new StreamName("s", "a" + admitted.size())) {
             admitted.add(name);
+            // An open transaction keeps the stream resident.
+            rig.execute(new StreamCommand.CreateTransaction(name, 600_000));
         }
         double usage = rig.machine.heapUsage();
 

@@ -165,9 +165,7 @@ class ScopeLifecycleTest {
      */
     @Test
     void doesNotDeadlockAtConcurrencyLimit() {
-        // Creating the mark streams at once gives the longest chains of workflows.
-        StreamsHarness rig =
-                StreamsHarness.beforeUpgrade(StreamsOptions.of(0, 1).withMaxRuns(2));
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withMaxRuns(2));
         List<StreamsHarness.ReplyCaptor<StreamReply>> created = new ArrayList<>();
         List<StreamsHarness.ReplyCaptor<StreamReply>> deleted = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
@@ -181,6 +179,10 @@ class ScopeLifecycleTest {
         }
         rig.runUntilIdle();
         assertThat(created).allMatch(StreamsHarness.ReplyCaptor::isDone);
+        // Mark streams give the longest chains of workflows.
+        rig.rows(Row.StreamRow.class)
+                .forEach(row -> rig.submit(new StreamCommand.GetHead(row.name().mark())));
+        rig.runUntilIdle();
         assertThat(rig.store.segments).hasSize(9 * 4);
         for (int i = 0; i < 9; i++) {
             deleted.add(rig.submit(new StreamCommand.DeleteScopeRecursive("s" + i)));

@@ -133,22 +133,18 @@ class StreamPagingTest {
     }
 
     @Test
-    void keepsOldFormatUntilUpgradeCompletes() {
-        StreamsHarness rig = StreamsHarness.beforeUpgrade(EACH_SECOND);
+    void pagesAndIndexesStreamsOfSnapshotWithoutRows() {
+        StreamsHarness rig = new StreamsHarness(0, EACH_SECOND);
         prepare(rig, 1, RetentionPolicy.Type.TIME, 2_000, Long.MAX_VALUE);
         create(rig, 2, fixed(1).withTags(new TreeSet<>(List.of("red"))));
         append(rig, segment(0, 0), 3);
         rig.advanceTime(5_000);
         assertThat(head(rig)).isEqualTo(cut(0, 3));
-        assertThat(rig.execute(new StreamCommand.ConfigureScope("s", ScopeConfiguration.DEFAULT)))
-                .asString()
-                .contains("complete its upgrade");
-        assertThat(rig.rows(Row.class)).allMatch(row -> RowCodec.ROWS.typeId(row) <= 24);
+        List.of(S, stream(0), stream(1)).forEach(name -> rig.execute(new StreamCommand.GetHead(name.mark())));
         assertThat(rig.store.segments).as("includes the mark streams").hasSize(6);
 
         append(rig, segment(0, 0), 2);
         rig.snapshotWithoutRows();
-        rig.allowsPaging = true;
         rig.crash();
         rig.advanceTime(5_000);
         rig.snapshot();

@@ -19,6 +19,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsBudgets;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -117,9 +118,6 @@ final class StreamsHarness {
     /** Number of clock reads, a proxy for the number of entries scanned for deadlines. */
     int clockReads;
 
-    /** Whether the cluster permits the formats that followed version 0.3.0. */
-    boolean allowsPaging;
-
     StreamsMachine machine;
     private final long cacheBytes;
     private final Queue<Runnable> loads = new ArrayDeque<>();
@@ -141,22 +139,16 @@ final class StreamsHarness {
     }
 
     StreamsHarness(long seed, StreamsOptions options) {
-        this(seed, options, 1, true);
-    }
-
-    /** Creates a partition in a cluster that still has nodes of version 0.3.0, and so keeps all streams on the heap. */
-    static StreamsHarness beforeUpgrade(StreamsOptions options) {
-        return new StreamsHarness(0, options, 1, false);
+        this(seed, options, 1);
     }
 
     /** Creates a partition that evicts streams only by age. */
     static StreamsHarness withCache(long seed, StreamsOptions options) {
-        return new StreamsHarness(seed, options, Long.MAX_VALUE, true);
+        return new StreamsHarness(seed, options, Long.MAX_VALUE);
     }
 
-    private StreamsHarness(long seed, StreamsOptions options, long cacheBytes, boolean allowsPaging) {
+    private StreamsHarness(long seed, StreamsOptions options, long cacheBytes) {
         this.cacheBytes = cacheBytes;
-        this.allowsPaging = allowsPaging;
         store.modificationClock = () -> now;
         store.writeListener = this::reportWrite;
         this.random = new Random(seed);
@@ -175,7 +167,6 @@ final class StreamsHarness {
             }
         });
         created.rows().attach(new UncachedStateBase(base, loads, () -> {}));
-        created.setPagingCondition(() -> allowsPaging);
         return created;
     }
 
@@ -407,9 +398,14 @@ final class StreamsHarness {
         }
     }
 
-    /** Takes a checkpoint as version 0.3.0 does, which has no keyed rows. */
+    /** Takes a checkpoint as version 0.3.0 does, which has no keyed rows and only the row types up to 24. */
     void snapshotWithoutRows() {
         snapshot();
+        ByteBuf out = Unpooled.buffer().writeByte(1);
+        rows(Row.class).stream()
+                .filter(row -> RowCodec.ROWS.typeId(row) <= 24)
+                .forEach(row -> RowCodec.write(out, row));
+        snapshot = ByteBufUtil.getBytes(out);
         snapshotRows = serialize(new HeapBase());
     }
 

@@ -10,11 +10,11 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.formats.ProblemException;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
 /**
  * Finds invalid events in the segments of a partition, and records them as damage. A stream of values is checked only on
@@ -35,20 +35,14 @@ public final class EventVerifier {
 
     private final ChunkVerificationClient segments;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
-    private final BooleanSupplier isSupported;
 
-    /** @param isSupported whether all nodes understand the commands */
-    public EventVerifier(
-            ChunkVerificationClient segments,
-            PartitionRouter<StreamCommand, StreamReply> streams,
-            BooleanSupplier isSupported) {
+    public EventVerifier(ChunkVerificationClient segments, PartitionRouter<StreamCommand, StreamReply> streams) {
         this.segments = segments;
         this.streams = streams;
-        this.isSupported = isSupported;
     }
 
     boolean isSupported() {
-        return isSupported.getAsBoolean();
+        return streams.featureLevel().supports(FeatureLevel.V0_5);
     }
 
     /** @param valueStreams the streams of values to check, as {@code scope/stream} */

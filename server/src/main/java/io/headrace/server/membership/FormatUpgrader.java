@@ -3,8 +3,8 @@ package io.headrace.server.membership;
 
 import io.headrace.platform.DaemonThreads;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.host.FeatureLevel;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -18,15 +18,12 @@ import org.slf4j.LoggerFactory;
  * Completes a rolling upgrade by raising the cluster's stored feature level, which keeps older nodes from starting. An older
  * node that is merely restarting is not among the live nodes, so these must first support the level for a whole delay.
  *
- * <p>An older node that was suspended for longer rejoins without reading the stored level. It could not open its share of the
- * partitions, so it is drained. It also lowers the writable level until it leaves. Checks run on a dedicated thread, because they block.
+ * <p>An older node that was suspended for longer rejoins without reading the stored level. It is drained, and lowers the
+ * {@link #level} until it leaves. Checks run on a dedicated thread, because they block.
  */
 public final class FormatUpgrader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FormatUpgrader.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
-
-    /** An older tool that changes a weight drops the level from the registration, which the node restores within a second. */
-    private static final int CHECKS_BEFORE_DRAIN = 3;
 
     /** Changes the cluster state in ZooKeeper. */
     interface ClusterUpdater {
@@ -46,8 +43,6 @@ public final class FormatUpgrader implements AutoCloseable {
     /** Counting checks instead of reading a clock excludes the time for which this process was suspended. */
     private long passedChecks;
 
-    private long checksWithOlderNodes;
-
     FormatUpgrader(FeatureLevel storedLevel, Supplier<ClusterView> view, Duration delay, ClusterUpdater cluster) {
         this.storedLevel = storedLevel;
         this.view = view;
@@ -65,11 +60,12 @@ public final class FormatUpgrader implements AutoCloseable {
         var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Returns the level whose formats may be written now. Thread-safe and non-blocking. */
-    public FeatureLevel writableLevel() {
+    /** Returns the level that may be used now: the stored one, unless an older node is known. Thread-safe and non-blocking. */
+    public FeatureLevel level() {
         FeatureLevel stored = storedLevel;
-        FeatureLevel live = view.get().featureLevel();
-        return live.supports(stored) ? stored : live;
+        ClusterView current = view.get();
+        FeatureLevel live = current.featureLevel();
+        return current.nodes().isEmpty() || live.supports(stored) ? stored : live;
     }
 
     void check() {
@@ -98,16 +94,13 @@ public final class FormatUpgrader implements AutoCloseable {
         List<NodeInfo> older = view.get().nodes().values().stream()
                 .filter(node -> node.weight() > 0 && !node.featureLevel().supports(storedLevel))
                 .toList();
-        checksWithOlderNodes = older.isEmpty() ? 0 : checksWithOlderNodes + 1;
-        if (checksWithOlderNodes >= CHECKS_BEFORE_DRAIN) {
-            for (NodeInfo node : older) {
-                LOG.warn(
-                        "Draining node {}: it has feature level {}, but the cluster requires {}; upgrade it",
-                        node.id(),
-                        node.featureLevel().number(),
-                        storedLevel.number());
-                cluster.drain(node.id());
-            }
+        for (NodeInfo node : older) {
+            LOG.warn(
+                    "Draining node {}: it has feature level {}, but the cluster requires {}; upgrade it",
+                    node.id(),
+                    node.featureLevel().number(),
+                    storedLevel.number());
+            cluster.drain(node.id());
         }
     }
 

@@ -42,7 +42,6 @@ import io.headrace.server.ports.PreboundPorts;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.security.ServerSecurity;
-import io.headrace.server.settings.CompressionType;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterStorage;
@@ -54,11 +53,9 @@ import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
-import io.headrace.verticles.bus.StreamCommandGate;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.ClusteredVertx;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.control.ControlVerticle;
@@ -183,6 +180,7 @@ public final class ClusterNode {
                 "registry", ZooKeeperRegistry.start(zooKeeper, sessionMillis, session), ZooKeeperRegistry::close);
 
         AllPartitions all = AllPartitions.of(self);
+        startFormatUpgrader(self, registry, all);
         Optional<ApplicationBus> applications = ApplicationBus.create(settings, listenerConfig, self, all.state);
         ClusteredVertx.JoinResult joined = startEventLoops(self.node(), all.state, applications);
         Vertx vertx = joined.vertx();
@@ -199,7 +197,6 @@ public final class ClusterNode {
                 tier2,
                 all.segments,
                 all.streams,
-                startFormatUpgrader(self, registry, all.state, logs, checkpoints)::writableLevel,
                 storage.watchSpace(data, logs));
         CommandBuses buses = startCommandBuses(vertx, self.node(), all);
         TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
@@ -230,8 +227,7 @@ public final class ClusterNode {
         WireNode wire = server.wire();
         wire.setTransitPolicy(
                 new TransitPolicy(partition -> !all.state.isRemote(partition), HandoverTracker.DEFAULT_TIMEOUT));
-        wire.setSessionRenewalCondition(
-                () -> registry.isConnected() && all.state.view().featureLevel().supports(FeatureLevel.SESSION_LEASES));
+        wire.setSessionRenewalCondition(registry::isConnected);
         WriteRateController rate = new WriteRateController(PartitionMemory.tailCacheBytes(settings), System.nanoTime());
         vertx.setPeriodic(ServerAssembly.BACKPRESSURE_CHECK_MILLIS, id -> {
             wire.setWritesPaused(tier2.shouldPauseWriters(logs.space()::isLowOnSpace));
@@ -246,15 +242,12 @@ public final class ClusterNode {
         NodeMetrics metrics = server.metrics();
         metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);
-        metrics.addCompression("log", logs.compression().policy());
+        metrics.addCompression("log", logs.compression());
         metrics.addBus(buses.segments);
         metrics.addBus(buses.streams);
 
         IntegrityRoutes integrity = server.startVerification(
-                ScrubPositions.inCluster(logs.scrubPositions()),
-                self.node(),
-                all.state::ownerOf,
-                () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
+                ScrubPositions.inCluster(logs.scrubPositions()), self.node(), all.state::ownerOf);
         NodeInfo nodeInfo = startListeners(joined, self.node(), all, server, integrity)
                 .withHazelcast(applications.map(ApplicationBus::advertised));
 
@@ -277,21 +270,14 @@ public final class ClusterNode {
         return server.addresses(nodeInfo.controller(), nodeInfo.store(), nodeInfo.http());
     }
 
-    private FormatUpgrader startFormatUpgrader(
-            ClusterMembership.Member self,
-            ZooKeeperRegistry registry,
-            ClusterState state,
-            BookKeeperLogStore logs,
-            RocksCheckpointStore checkpoints) {
+    private void startFormatUpgrader(ClusterMembership.Member self, ZooKeeperRegistry registry, AllPartitions all) {
         FormatUpgrader formats = started.add(
                 "format upgrader",
-                membership.startFormatUpgrader(self, () -> registry.isConnected() ? state.view() : ClusterView.EMPTY),
+                membership.startFormatUpgrader(
+                        self, () -> registry.isConnected() ? all.state.view() : ClusterView.EMPTY),
                 FormatUpgrader::close);
-        if (settings.get(Settings.COMPRESSION) == CompressionType.ZSTD) {
-            logs.compression().setCondition(() -> formats.writableLevel().supports(FeatureLevel.COMPRESSION));
-        }
-        checkpoints.setEmbeddingCondition(() -> formats.writableLevel().supports(FeatureLevel.MANY_STREAMS));
-        return formats;
+        all.segments.setFeatureLevel(formats::level);
+        all.streams.setFeatureLevel(formats::level);
     }
 
     /** Returns the port settings for this node's roles. */
@@ -332,8 +318,6 @@ public final class ClusterNode {
 
     private int startController(ServerAssembly server, AllPartitions all) throws InterruptedException {
         ControlVerticle control = server.startController(all.state);
-        control.setEventWalkCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
-        control.setHistoryCondition(() -> all.state.view().featureLevel().supports(FeatureLevel.HISTORY_EXPIRY));
         control.setProblemSource(() -> {
             try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
                 return ClusterProblems.collect(admin);
@@ -372,9 +356,6 @@ public final class ClusterNode {
         }
         gatewayClient = Optional.of(client);
         return server.gatewayRoutes(client, integrity, List::of, router -> {
-            router.auth()
-                    .setRevocationCondition(
-                            () -> all.state.view().featureLevel().supports(FeatureLevel.ISOLATION));
             NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::view, security);
             WeightRoute.mount(router, listeners.gatewayVertx(), zooKeeper);
         });
@@ -451,8 +432,6 @@ public final class ClusterNode {
                 StreamReply.class,
                 number -> all.state.ownerOf(NodePartitions.streamsName(number)),
                 CommandBus.RetryOptions.IDEMPOTENT);
-        toStreams.setGate(command ->
-                StreamCommandGate.check(command, () -> all.state.view().featureLevel()));
         all.streams.setRemoteTransport(toStreams);
         toStreams.listen(nodeId, all.streams);
         return new CommandBuses(toSegments, toStreams);

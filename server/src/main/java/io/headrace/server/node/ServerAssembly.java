@@ -39,7 +39,6 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -150,10 +149,7 @@ final class ServerAssembly {
      * @param ownerOf returns the node that owns a partition, or null if there is none
      */
     IntegrityRoutes startVerification(
-            ScrubPositions positions,
-            String node,
-            Function<String, @Nullable String> ownerOf,
-            BooleanSupplier canVerifyEvents) {
+            ScrubPositions positions, String node, Function<String, @Nullable String> ownerOf) {
         ChunkVerificationClient chunks =
                 new ChunkVerificationClient(core.segments, NodePartitions.segmentsNames(core.segments.count()));
         Scrubber scrubber = started.add(
@@ -161,7 +157,7 @@ final class ServerAssembly {
         metrics.metrics().add(scrubber::addTo);
         return new IntegrityRoutes(
                 chunks,
-                new EventVerifier(chunks, core.streams, canVerifyEvents),
+                new EventVerifier(chunks, core.streams),
                 CheckpointVerificationService.start(core.vertx, core.checkpoints, node, ownerOf),
                 NodePartitions.streamsNames(core.streams.count()));
     }

@@ -41,7 +41,6 @@ import io.headrace.server.storage.ShutdownFlusher;
 import io.headrace.server.storage.StorageCompactor;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.retained.RetainedFileManager;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.HostOptions;
@@ -122,7 +121,6 @@ public final class StandaloneServer {
                 "rows",
                 new RocksCheckpointStore(rows, chunks, RocksOptions.forThisProcess()),
                 RocksCheckpointStore::close);
-        checkpoints.setEmbeddingCondition(() -> true);
         checkpoints.setLocal(LongTermStorage.configuredAddress(settings)
                 .map(address -> started.add(
                         "checkpoint copies", tier2.createReplicator(chunks, counts), CheckpointReplicator::close)));
@@ -151,8 +149,7 @@ public final class StandaloneServer {
                 checkpoints,
                 PartitionMemory.options(settings, true),
                 settings.timing().clock());
-        NodePartitions partitions = new NodePartitions(
-                settings, opener, tier2, segments, streams, () -> FeatureLevel.LATEST, journal::shortage);
+        NodePartitions partitions = new NodePartitions(settings, opener, tier2, segments, streams, journal::shortage);
         partitions.segmentsNames().forEach(partitions::open);
         partitions.streamsNames().forEach(partitions::open);
 
@@ -183,8 +180,8 @@ public final class StandaloneServer {
         int controllerPort = control.port();
         HealthReporter health = server.health();
         control.setProblemSource(health::reportedProblems);
-        IntegrityRoutes integrity = server.startVerification(
-                ScrubPositions.inDirectory(data.path()), "local", partition -> "local", () -> true);
+        IntegrityRoutes integrity =
+                server.startVerification(ScrubPositions.inDirectory(data.path()), "local", partition -> "local");
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()), List::of);
         server.superviseReaderGroups(client);

@@ -20,7 +20,6 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
@@ -42,7 +41,6 @@ public final class NodePartitions {
     private final LongTermStorage tier2;
     private final PartitionRouter<SegmentCommand, SegmentReply> segments;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
-    private final Supplier<FeatureLevel> featureLevel;
     private final Supplier<Optional<String>> diskShortage;
     private final SegmentMemoryLimits segmentMemory = PartitionMemory.segmentMemory();
     private final StreamsBudgets streamsHeap = PartitionMemory.streamsHeap();
@@ -52,7 +50,6 @@ public final class NodePartitions {
      *
      * @param segments the partitions that store segments
      * @param streams the partitions that store scopes and streams
-     * @param featureLevel supplies the level of the formats that may be written; must be thread-safe
      * @param diskShortage supplies the reason why no streams may be created, if any; must be thread-safe
      */
     public NodePartitions(
@@ -61,14 +58,12 @@ public final class NodePartitions {
             LongTermStorage tier2,
             PartitionRouter<SegmentCommand, SegmentReply> segments,
             PartitionRouter<StreamCommand, StreamReply> streams,
-            Supplier<FeatureLevel> featureLevel,
             Supplier<Optional<String>> diskShortage) {
         this.settings = settings;
         this.opener = opener;
         this.tier2 = tier2;
         this.segments = segments;
         this.streams = streams;
-        this.featureLevel = featureLevel;
         this.diskShortage = diskShortage;
     }
 
@@ -180,18 +175,12 @@ public final class NodePartitions {
                 LoadOptions.atPace(settings.get(Settings.SCALING_SPEEDUP)),
                 (segment, load) -> ReportLoad.of(segment, load).ifPresent(report -> send(report, loop)),
                 tier2.createTier(
-                        name,
-                        loop,
-                        self,
-                        ((long) settings.get(Settings.TIER2_INLINE_MIB) << 20) / segments.count(),
-                        featureLevel),
+                        name, loop, self, ((long) settings.get(Settings.TIER2_INLINE_MIB) << 20) / segments.count()),
                 segmentMemory);
         long retentionMillis = settings.get(Settings.RETENTION_CHECK_INTERVAL).toMillis();
-        machine.setWriteListener(StreamsOptions.writeReportMillis(retentionMillis), segment -> {
-            if (featureLevel.get().supports(FeatureLevel.MANY_STREAMS)) {
-                InternalCommand.ReportWrite.of(segment).ifPresent(report -> send(report, loop));
-            }
-        });
+        machine.setWriteListener(
+                StreamsOptions.writeReportMillis(retentionMillis),
+                segment -> InternalCommand.ReportWrite.of(segment).ifPresent(report -> send(report, loop)));
         return machine;
     }
 
@@ -221,8 +210,6 @@ public final class NodePartitions {
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);
         machine.setDiskShortage(diskShortage);
-        machine.setHistoryExpiryCondition(() -> featureLevel.get().supports(FeatureLevel.HISTORY_EXPIRY));
-        machine.setPagingCondition(() -> featureLevel.get().supports(FeatureLevel.MANY_STREAMS));
         return machine;
     }
 }

@@ -70,6 +70,7 @@ final class RebuildPlan implements AutoCloseable {
         this.rebuilt = rebuilt;
         this.storage = new SyncChunkClient(storage);
         this.checkpoints = checkpoints;
+        checkpoints.setEmbedding(false);
         this.logs = logs;
         this.out = out;
         this.streamsNames = NodePartitions.streamsNames(facts.streamsPartitions());

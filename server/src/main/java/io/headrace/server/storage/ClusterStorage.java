@@ -13,6 +13,7 @@ import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.ports.ListenerConfig;
+import io.headrace.server.settings.CompressionType;
 import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.ChunkStorage;
@@ -20,6 +21,7 @@ import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.claim.StorageClaim;
+import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
@@ -145,7 +147,8 @@ public final class ClusterStorage {
      * partitions that it cannot open. Gateway-only nodes skip the check.
      */
     private BookKeeperLogStore connectAndVerifyLogs() throws InterruptedException {
-        BookKeeperLogStore logs = BookKeeperLogStore.connect(logOptions());
+        BookKeeperLogStore logs = BookKeeperLogStore.connect(
+                logOptions(), CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD));
         try {
             if (settings.get(Settings.ROLES).contains(Role.STORE)
                     || settings.get(Settings.ROLES).contains(Role.CONTROLLER)) {

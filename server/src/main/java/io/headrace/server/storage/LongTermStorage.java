@@ -31,7 +31,6 @@ import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.tiering.retained.RetainedDirectory;
 import io.headrace.tiering.retained.RetainedFileManager;
 import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -49,7 +48,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -302,12 +300,7 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     /** Creates a partition's view of the storage and resets the partition's status to starting. */
-    public TierContext createTier(
-            String partition,
-            Loop loop,
-            Consumer<SegmentCommand> self,
-            long maxInlineBytes,
-            Supplier<FeatureLevel> level) {
+    public TierContext createTier(String partition, Loop loop, Consumer<SegmentCommand> self, long maxInlineBytes) {
         partitions.put(partition, TierStatus.NEW);
         return new TierContext(
                 partition,
@@ -316,11 +309,10 @@ public final class LongTermStorage implements AutoCloseable {
                 self,
                 options,
                 budgets,
-                () -> level.get().supports(FeatureLevel.COMPRESSION),
                 storage == null || storage.traits().readableBeforeSeal()
                         ? InlineLimits.of(maxInlineBytes)
                         : InlineLimits.forObjectStorage(maxInlineBytes),
-                () -> !isLogLowOnSpace && level.get().supports(FeatureLevel.MANY_STREAMS),
+                () -> !isLogLowOnSpace,
                 status -> partitions.put(partition, status));
     }
 

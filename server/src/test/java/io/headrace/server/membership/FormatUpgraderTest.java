@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.host.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,10 +18,11 @@ import org.junit.jupiter.api.Test;
 
 class FormatUpgraderTest {
     private FeatureLevel live = FeatureLevel.LATEST;
+    private boolean isConnected = true;
     private Predicate<FeatureLevel> store = level -> true;
     private final List<String> drained = new ArrayList<>();
     private final FormatUpgrader upgrader = new FormatUpgrader(
-            FeatureLevel.HISTORY_EXPIRY, this::view, Duration.ofSeconds(10), new FormatUpgrader.ClusterUpdater() {
+            FeatureLevel.PREVIOUS, this::view, Duration.ofSeconds(10), new FormatUpgrader.ClusterUpdater() {
                 @Override
                 public boolean raise(FeatureLevel level) {
                     return store.test(level);
@@ -35,23 +36,23 @@ class FormatUpgraderTest {
 
     @Test
     void restartsDelayWhenOlderNodeReturns() {
-        assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
-        live = FeatureLevel.BASELINE;
-        assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.BASELINE);
+        assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.PREVIOUS);
+        live = FeatureLevel.PREVIOUS;
+        assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.PREVIOUS);
         assertThat(drained).isEmpty();
         live = FeatureLevel.LATEST;
-        assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
+        assertThat(levelAfterChecks(10)).isEqualTo(FeatureLevel.PREVIOUS);
         assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.LATEST);
     }
 
     @Test
     void enablesLevelOnlyOnceItIsStored() {
         store = level -> false;
-        assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
+        assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.PREVIOUS);
         store = level -> {
             throw new IllegalStateException("injected failure");
         };
-        assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.HISTORY_EXPIRY);
+        assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.PREVIOUS);
         store = level -> true;
         assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.LATEST);
     }
@@ -59,22 +60,33 @@ class FormatUpgraderTest {
     @Test
     void drainsOlderNodeThatRejoinsAfterUpgrade() {
         assertThat(levelAfterChecks(11)).isEqualTo(FeatureLevel.LATEST);
-        live = FeatureLevel.BASELINE;
-        assertThat(upgrader.writableLevel()).isEqualTo(FeatureLevel.BASELINE);
-        levelAfterChecks(2);
-        assertThat(drained).isEmpty();
+        live = FeatureLevel.PREVIOUS;
+        assertThat(upgrader.level()).isEqualTo(FeatureLevel.PREVIOUS);
         levelAfterChecks(10);
         assertThat(drained).containsExactly("other");
+    }
+
+    @Test
+    void keepsStoredLevelWhileZooKeeperIsUnreachable() {
+        isConnected = false;
+        assertThat(levelAfterChecks(20)).isEqualTo(FeatureLevel.PREVIOUS);
+        isConnected = true;
+        levelAfterChecks(11);
+        isConnected = false;
+        assertThat(levelAfterChecks(1)).isEqualTo(FeatureLevel.LATEST);
     }
 
     private FeatureLevel levelAfterChecks(int checks) {
         for (int i = 0; i < checks; i++) {
             upgrader.check();
         }
-        return upgrader.writableLevel();
+        return upgrader.level();
     }
 
     private ClusterView view() {
+        if (!isConnected) {
+            return ClusterView.EMPTY;
+        }
         return new ClusterView(
                 1, Map.of("self", node("self", FeatureLevel.LATEST), "other", node("other", live)), Map.of());
     }

@@ -3,24 +3,24 @@ package io.headrace.server.node;
 
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.name.Slots;
+import io.headrace.server.StartException;
 import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.FeatureLevel;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
-import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Version 0.3.0 starts only with metadata format 1, and opens only logs with descriptor version 3. */
+/** Starts nodes on the metadata that earlier releases leave in ZooKeeper. */
 @Tag("long")
 final class ClusterFormatUpgradeTest {
     private static final String METADATA = "/headrace/cluster";
@@ -37,16 +37,23 @@ final class ClusterFormatUpgradeTest {
                 assertThat(admin.storedLevel()).as("level of a new cluster").isEqualTo(FeatureLevel.LATEST);
                 client.setData(METADATA, metadata.toJson().toBuffer().getBytes(), -1);
 
+                List<String> znodes = ZKUtil.listSubTreeBFS(client, "/headrace");
+                assertThatThrownBy(cluster::startNode)
+                        .isInstanceOf(StartException.class)
+                        .hasMessageContaining("upgraded to version 0.4.0 first");
+                assertThat(ZKUtil.listSubTreeBFS(client, "/headrace")).containsExactlyInAnyOrderElementsOf(znodes);
+                assertThat(admin.storedLevel()).isEqualTo(FeatureLevel.NONE);
+                assertThat(cluster.tier2).doesNotExist();
+
+                admin.raiseStoredLevel(FeatureLevel.PREVIOUS);
                 cluster.startNode();
                 cluster.createStream("scope/stream");
                 cluster.write("scope/stream", 0, 2_000);
-                assertThat(metadataFormat(client)).isEqualTo(1);
-                assertThat(descriptorVersion(client)).isEqualTo(3);
-
+                assertThat(admin.storedLevel()).isEqualTo(FeatureLevel.PREVIOUS);
                 cluster.stopNodes();
+
                 cluster.startNode("format-upgrade-delay", "1s");
-                eventually("the log allows compression", () -> descriptorVersion(client) == 4);
-                assertThat(metadataFormat(client)).isEqualTo(2);
+                eventually("the level is raised", () -> admin.storedLevel().equals(FeatureLevel.LATEST));
                 cluster.write("scope/stream", 2_000, 4_000);
 
                 cluster.stopNodes();
@@ -56,13 +63,5 @@ final class ClusterFormatUpgradeTest {
                 client.close();
             }
         }
-    }
-
-    private static int metadataFormat(ZooKeeper client) throws KeeperException, InterruptedException {
-        return new JsonObject(Buffer.buffer(client.getData(METADATA, false, null))).getInteger("format");
-    }
-
-    private static int descriptorVersion(ZooKeeper client) throws KeeperException, InterruptedException {
-        return client.getData("/headrace/logs/segments-0", false, null)[Integer.BYTES];
     }
 }

@@ -46,7 +46,7 @@ final class ClusterRebuildTest {
 
     @BeforeEach
     void writeHundredEvents() throws Exception {
-        cluster = new InProcessCluster(directory, InProcessCluster.SMALL);
+        cluster = new InProcessCluster(directory, InProcessCluster.WITHOUT_INLINE_DATA);
         rebuild = "cluster rebuild --bookies 1/1/1 --tier2 " + cluster.tier2.toUri();
         cluster.startEnsemble();
         cluster.startNode();

@@ -52,7 +52,7 @@ final class DamagedChunkTest {
 
     @BeforeEach
     void writeAndFlipBit() throws Exception {
-        cluster = new InProcessCluster(directory, InProcessCluster.SMALL);
+        cluster = new InProcessCluster(directory, InProcessCluster.WITHOUT_INLINE_DATA);
         cluster.startEnsemble();
         cluster.startNode();
         cluster.createStream(STREAM);

@@ -22,7 +22,7 @@ final class HdfsClusterTest {
             hdfs.run(HdfsProcess.Command.AWAIT_READY);
             String tier2 = hdfs.address().resolve("headrace").toString();
 
-            cluster.startNode("tier2", tier2, "tier2-inline-mib", "1");
+            cluster.startNode("tier2", tier2);
             cluster.createStream("shop/small");
             cluster.write("shop/small", 0, 1);
             cluster.createStream("shop/orders");

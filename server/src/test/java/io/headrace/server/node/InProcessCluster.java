@@ -39,13 +39,15 @@ import org.jspecify.annotations.Nullable;
 
 /** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
 final class InProcessCluster implements AutoCloseable {
-    /** Starts quickly, and moves even a few events to chunks almost immediately. */
+    /** Starts quickly, and flushes almost immediately. */
     static final ClusterSpec SMALL = ClusterSpec.defaults()
             .withPartitions(2, 1)
             .withQuorums("1/1/1")
             .withoutHazelcast()
-            .with("tier2-delay", "100ms")
-            .with("tier2-inline-mib", "0");
+            .with("tier2-delay", "100ms");
+
+    /** Stores even a few events in chunks, for tests that inspect or damage them. */
+    static final ClusterSpec WITHOUT_INLINE_DATA = SMALL.with("tier2-inline-mib", "0");
 
     final Path tier2;
 

@@ -23,7 +23,7 @@ final class MetadataRollbackTest {
 
     @Test
     void nodeRejectsOlderZooKeeperDataAndChangesNothing() throws Exception {
-        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.SMALL)) {
+        try (InProcessCluster cluster = new InProcessCluster(directory, InProcessCluster.WITHOUT_INLINE_DATA)) {
             cluster.startEnsemble();
             cluster.startNode();
             cluster.createStream("s/a");

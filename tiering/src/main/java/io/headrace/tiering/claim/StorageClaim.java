@@ -57,7 +57,7 @@ public final class StorageClaim implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
     private static final long POLL_MILLIS = 100;
 
-    /** Nodes of version 0.3.0 replace tokens without confirming them, so a single listing can miss both tokens. */
+    /** A listing is not atomic, so it is repeated before a missing token counts as a conflict. */
     private static final int LISTINGS_BEFORE_CONFLICT = 3;
 
     private final SyncChunkClient storage;

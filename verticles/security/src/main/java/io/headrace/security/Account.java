@@ -21,6 +21,6 @@ record Account(String name, PasswordHash password, Grants grants, String version
     }
 
     String toLine() {
-        return name + ":" + password.text() + ":" + grants.toStoredText();
+        return name + ":" + password.text() + ":" + grants;
     }
 }

@@ -9,7 +9,7 @@ package io.headrace.security;
 public record Grant(String pattern, Level level) {
     private static final char WILDCARD = '*';
 
-    /** Returns the nearest grant that Pravega and version 0.3.0 understand. */
+    /** Returns this grant without the permission to append. */
     Grant fallback() {
         return new Grant(pattern, level.withoutAppend());
     }

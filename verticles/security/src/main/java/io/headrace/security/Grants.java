@@ -3,8 +3,6 @@ package io.headrace.security;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,20 +61,10 @@ public record Grants(List<Grant> grants) {
         return new Grants(grants);
     }
 
+    /** Version 0.4.0 stores a second grant after each one that includes appending. It never applies. */
     private static boolean isFallbackOfLast(List<Grant> grants, Grant next) {
         Grant last = grants.isEmpty() ? next : grants.get(grants.size() - 1);
         return !last.equals(next) && last.fallback().equals(next);
-    }
-
-    /**
-     * Returns the text for an accounts file. Older servers skip a level that they do not know, and would apply a broader grant
-     * instead, so such a grant is followed by its {@linkplain Grant#fallback fallback}.
-     */
-    String toStoredText() {
-        return grants.stream()
-                .flatMap(grant -> Stream.of(grant, grant.fallback()).distinct())
-                .map(Grant::toString)
-                .collect(Collectors.joining(";"));
     }
 
     private static @Nullable Level parseLevel(String text) {

@@ -3,7 +3,6 @@ package io.headrace.security;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jwt.JWTClaimsSet;
-import io.headrace.codecs.name.Names;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,11 +23,6 @@ final class StoreTokenManager {
     private static final String AUDIENCE = "segmentstore";
     private static final String BEARER_CLAIM = "by";
     private static final String LOGIN_VERSION_CLAIM = "login";
-
-    /**
-     * Limits the token's mark streams to reading. Nodes of version 0.3.0 issue such tokens during a rolling upgrade.
-     */
-    private static final String READ_ONLY_MARKS_CLAIM = "readOnlyMarks";
 
     private static final String NODE = "node";
     private static final String CONTROLLER = "controller";
@@ -164,9 +158,6 @@ final class StoreTokenManager {
             Level level = parseLevel(value);
             if (level != null) {
                 String segments = segmentPrefix(name);
-                if (isMarkStream(segments) && claims.getClaim(READ_ONLY_MARKS_CLAIM) != null) {
-                    level = Level.READ;
-                }
                 entries.add(new StoreToken.Entry(segments, level, currentLevel(bearer, segments, level)));
             }
         });
@@ -187,11 +178,6 @@ final class StoreTokenManager {
         String scope = segments.substring(0, slash);
         String stream = segments.substring(slash + 1);
         return () -> Authorizer.segmentLevel(bearer, scope, stream, requiredReaderLevel);
-    }
-
-    private static boolean isMarkStream(String segments) {
-        String stream = segments.substring(segments.indexOf('/') + 1);
-        return Names.isMarkStream(stream) && !stream.endsWith(Names.tableStream(""));
     }
 
     private static @Nullable Level parseLevel(Object claim) {

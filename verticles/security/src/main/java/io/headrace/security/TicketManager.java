@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Issues and verifies {@link Ticket}s: HS512 JWTs with the grants, the issuer and its login version. Thread-safe. */
@@ -19,10 +17,8 @@ final class TicketManager {
     /** Distinguishes tickets from the other tokens that the same keys sign. */
     private static final String AUDIENCE = "grants";
 
-    /** The audience that version 0.3.0 issues and accepts. It allows reading the stream in {@link #RESOURCE_CLAIM}. */
+    /** Version 0.4.0 issues this audience for tickets that read one whole stream. */
     private static final String STREAM_AUDIENCE = "ticket";
-
-    private static final Pattern STREAM_RESOURCE = Pattern.compile("prn::/scope:([^/]+)/stream:([^/]+)");
 
     /** An array of {@code [kind, scope, name, ID, keys, access]}. */
     private static final String GRANTS_CLAIM = "grants";
@@ -36,7 +32,6 @@ final class TicketManager {
     private static final String REVOCATION_CLAIM = "after";
 
     private static final String LOGIN_VERSION_CLAIM = "login";
-    private static final String RESOURCE_CLAIM = "resource";
 
     /** The standard claim has a resolution of one second, which is too coarse for short lifetimes. */
     private static final String END_CLAIM = "end";
@@ -74,14 +69,6 @@ final class TicketManager {
                 .claim(REVOCATION_CLAIM, lastRevocation == 0 ? null : lastRevocation)
                 .claim(GRANTS_CLAIM, grants.stream().map(TicketManager::encode).toList())
                 .claim(END_CLAIM, end);
-        TicketTarget first = grants.get(0).target();
-        if (grants.equals(
-                List.of(TicketGrant.readStream(first.scope(), first.name()).boundTo(first.id())))) {
-            claims.audience(STREAM_AUDIENCE)
-                    .claim(
-                            RESOURCE_CLAIM,
-                            Resource.ofSegments(first.scope(), first.name()).name());
-        }
         return new Ticket(
                 Ticket.PREFIX + SignedToken.sign(claims.build(), keys.get().newest()), end);
     }
@@ -123,12 +110,11 @@ final class TicketManager {
                 fields.get(5).contains("w"));
     }
 
-    private static List<TicketGrant> grantsOf(JWTClaimsSet claims) throws ParseException {
+    private static List<TicketGrant> grantsOf(JWTClaimsSet claims) throws LoginFailedException {
         if (claims.getClaim(GRANTS_CLAIM) instanceof List<?> grants) {
             return grants.stream().map(grant -> decode((List<?>) grant)).toList();
         }
-        Matcher stream = STREAM_RESOURCE.matcher(claims.getStringClaim(RESOURCE_CLAIM));
-        return stream.matches() ? List.of(TicketGrant.readStream(stream.group(1), stream.group(2))) : List.of();
+        throw invalid();
     }
 
     Principal verify(String ticket) throws LoginFailedException {

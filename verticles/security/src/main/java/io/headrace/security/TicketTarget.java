@@ -4,7 +4,7 @@ package io.headrace.security;
 /**
  * A stream or table that a ticket names.
  *
- * @param id the ID that it had when the ticket was issued, or empty if it is unknown, as in the tickets of version 0.3.0
+ * @param id the ID that it had when the ticket was issued, or empty until it has been looked up
  */
 public record TicketTarget(boolean isTable, String scope, String name, String id) {
     /** Returns this target with another ID. */

@@ -36,15 +36,17 @@ final class AccountFileTest {
     }
 
     @Test
-    void keepsOlderServersFromApplyingBroaderGrant() throws IOException {
+    void ignoresFallbackGrantsOfPreviousRelease() throws IOException {
         file.add("anna", "secret");
         file.grant("anna", "prn::/scope:a/*", Level.APPEND);
         file.grant("anna", "prn::/scope:b*", Level.READ_APPEND);
         file.grant("anna", "prn::*", Level.READ_UPDATE);
 
-        assertThat(Files.readString(path))
-                .endsWith(":prn::/scope:a/*,APPEND;prn::/scope:a/*,NONE;"
-                        + "prn::/scope:b*,READ_APPEND;prn::/scope:b*,READ;prn::*,READ_UPDATE\n");
+        Files.writeString(
+                path,
+                Files.readString(path)
+                        .replace(",APPEND;", ",APPEND;prn::/scope:a/*,NONE;")
+                        .replace(",READ_APPEND;", ",READ_APPEND;prn::/scope:b*,READ;"));
         assertThat(file.users().get(0).grants())
                 .hasToString("prn::/scope:a/*,APPEND;prn::/scope:b*,READ_APPEND;prn::*,READ_UPDATE");
     }

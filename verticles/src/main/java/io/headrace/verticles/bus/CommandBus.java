@@ -15,7 +15,6 @@ import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,7 +88,6 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
     private final LongAdder sent = new LongAdder();
     private final LongAdder delayed = new LongAdder();
     private final LongAdder lost = new LongAdder();
-    private volatile Function<C, Optional<R>> gate = command -> Optional.empty();
 
     /**
      * Creates a bus for one partition kind.
@@ -154,13 +152,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
 
     @Override
     public void submit(int partition, C command, ReplyTo<? super R> replyTo) {
-        gate.apply(command)
-                .ifPresentOrElse(replyTo::reply, () -> new InFlightCommand(partition, command, replyTo).start());
-    }
-
-    /** Sets a thread-safe function that answers the commands that other nodes may not understand. These are not sent. */
-    public void setGate(Function<C, Optional<R>> newGate) {
-        gate = newGate;
+        new InFlightCommand(partition, command, replyTo).start();
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.name.Slots;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.List;
 public record ClusterMetadata(String id, List<Integer> segments, List<Integer> streams) {
     private static final int FORMAT = 1;
 
-    /** Adds the stored feature level. Version 0.3.0 refuses to start when it finds this format. */
+    /** Adds the stored feature level. The label in long-term storage has none. */
     private static final int FORMAT_WITH_LEVEL = 2;
 
     public ClusterMetadata {
@@ -54,9 +55,9 @@ public record ClusterMetadata(String id, List<Integer> segments, List<Integer> s
         return toJson().put("format", FORMAT_WITH_LEVEL).put("level", level.number());
     }
 
-    /** Returns the highest level that stored metadata allows. The levels up to {@link FeatureLevel#HISTORY_EXPIRY} are not stored. */
+    /** Returns the highest level that stored metadata allows. */
     public static FeatureLevel storedLevel(JsonObject json) {
-        return new FeatureLevel(json.getInteger("level", FeatureLevel.HISTORY_EXPIRY.number()));
+        return new FeatureLevel(json.getInteger("level", FeatureLevel.NONE.number()));
     }
 
     /**

@@ -2,6 +2,7 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Role;
+import io.headrace.verticles.host.FeatureLevel;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -35,12 +36,12 @@ public record ClusterView(
         this(session, nodes, owners, Map.of(), PartitionAssignment.NONE);
     }
 
-    /** Returns the highest level that all live nodes understand, or the baseline if no node is known. */
+    /** Returns the highest level that all live nodes understand, or {@link FeatureLevel#NONE} if no node is known. */
     public FeatureLevel featureLevel() {
         return nodes.values().stream()
                 .map(NodeInfo::featureLevel)
                 .min(Comparator.comparingInt(FeatureLevel::number))
-                .orElse(FeatureLevel.BASELINE);
+                .orElse(FeatureLevel.NONE);
     }
 
     /** Returns whether both views have the same inputs for {@link AssignmentPlanner#targets}. */

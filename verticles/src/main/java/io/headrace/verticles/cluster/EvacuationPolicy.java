@@ -60,9 +60,8 @@ final class EvacuationPolicy {
                 && Stream.of(Role.STORE, Role.CONTROLLER)
                         .filter(self.roles()::contains)
                         .flatMap(role -> AssignmentPlanner.eligible(view, role).stream())
-                        .anyMatch(node -> !node.id().equals(nodeId)
-                                && node.faults().isEmpty()
-                                && node.featureLevel().supports(FeatureLevel.NODE_FAULTS));
+                        .anyMatch(node ->
+                                !node.id().equals(nodeId) && node.faults().isEmpty());
     }
 
     boolean isEvacuating() {

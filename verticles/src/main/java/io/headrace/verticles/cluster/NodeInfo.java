@@ -4,6 +4,7 @@ package io.headrace.verticles.cluster;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.NodeLimits;
 import io.headrace.codecs.node.Role;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Collection;
@@ -148,8 +149,7 @@ public record NodeInfo(
             internal.forEach((advertised, direct) -> endpoints.put(advertised.toString(), direct.toString()));
             json.put("internal", new JsonObject(endpoints));
         }
-        // Without the flag, 0.3.0 nodes would ignore the stored assignment.
-        return json.put("assignment", true).put("level", featureLevel.number());
+        return json.put("level", featureLevel.number());
     }
 
     private static Set<Role> sorted(Collection<Role> roles) {
@@ -186,7 +186,7 @@ public record NodeInfo(
                             .map(String.class::cast)
                             .collect(Collectors.toSet()),
                     Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse),
-                    new FeatureLevel(json.getInteger("level", FeatureLevel.BASELINE.number())),
+                    new FeatureLevel(json.getInteger("level", FeatureLevel.NONE.number())),
                     json.getJsonObject("internal", new JsonObject()).stream()
                             .collect(Collectors.toMap(
                                     entry -> Endpoint.parse(entry.getKey()),

@@ -36,6 +36,7 @@ import io.headrace.security.Authorizer;
 import io.headrace.security.LoginFailedException;
 import io.headrace.security.Principal;
 import io.headrace.verticles.cluster.ReportedProblem;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.net.ClientCertificateUser;
 import io.headrace.verticles.net.ConnectionLimiter;
@@ -74,7 +75,6 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -117,8 +117,6 @@ public final class ControlVerticle extends VerticleBase {
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
     private @Nullable HttpServer server;
     private volatile Callable<List<ReportedProblem>> problems = List::of;
-    private volatile BooleanSupplier supportsHistory = () -> true;
-    private volatile BooleanSupplier supportsEventWalks = () -> true;
 
     /**
      * Creates the verticle. It starts listening when deployed.
@@ -164,16 +162,6 @@ public final class ControlVerticle extends VerticleBase {
     /** Sets the data source for {@code listProblems}. The source is called on a worker thread. */
     public void setProblemSource(Callable<List<ReportedProblem>> source) {
         problems = source;
-    }
-
-    /** Offers the calls for retained epochs and producer attributes only while a thread-safe condition holds. */
-    public void setHistoryCondition(BooleanSupplier condition) {
-        supportsHistory = condition;
-    }
-
-    /** Checks the cuts of truncations only while a thread-safe condition holds. */
-    public void setEventWalkCondition(BooleanSupplier condition) {
-        supportsEventWalks = condition;
     }
 
     /** Returns the bound port. Available only after startup. */
@@ -223,7 +211,8 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     private void submit(StreamCommand command, ReplyTo<StreamReply> replyTo) {
-        if (command instanceof StreamCommand.TruncateStream truncate && supportsEventWalks.getAsBoolean()) {
+        if (command instanceof StreamCommand.TruncateStream truncate
+                && segments.featureLevel().supports(FeatureLevel.V0_5)) {
             new TruncationCutCheck(vertx, streams, segments, truncate, replyTo).start();
         } else {
             streams.submit(command.scope(), command, replyTo);
@@ -234,7 +223,7 @@ public final class ControlVerticle extends VerticleBase {
         Procedure.Target target = this::submit;
         List<Procedure<?, ?>> procedures = partitionProcedures(target);
         procedures.addAll(SegmentProcedures.all(target, this::controllers, directory, tokenIssuer));
-        procedures.addAll(HistoryProcedures.all(target, segments, () -> supportsHistory.getAsBoolean()));
+        procedures.addAll(HistoryProcedures.all(target, segments));
         procedures.add(Procedure.local(
                 "noteMirrorLags",
                 MirrorLags.getDefaultInstance(),

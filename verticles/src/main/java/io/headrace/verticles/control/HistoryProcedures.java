@@ -17,17 +17,12 @@ import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 
 /** Procedures that return the state with which idle readers and producers resume. */
 final class HistoryProcedures {
     private HistoryProcedures() {}
 
-    /** @param isSupported whether all nodes understand these commands; until then, clients are told to do without */
-    static List<Procedure<?, ?>> all(
-            Procedure.Target target,
-            PartitionRouter<SegmentCommand, SegmentReply> segments,
-            BooleanSupplier isSupported) {
+    static List<Procedure<?, ?>> all(Procedure.Target target, PartitionRouter<SegmentCommand, SegmentReply> segments) {
         var epochs = Procedure.command(
                 target,
                 "getRetainedEpoch",
@@ -45,7 +40,7 @@ final class HistoryProcedures {
                 ProducerAttributesRequest.getDefaultInstance(),
                 ProducerAttributesResponse.getDefaultInstance(),
                 (request, caller, responder) -> listAttributes(segments, request, responder));
-        return List.of(epochs.onlyIf(isSupported), attributes.onlyIf(isSupported));
+        return List.of(epochs, attributes);
     }
 
     private static void listAttributes(

@@ -12,7 +12,6 @@ import io.headrace.security.Resource;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -40,17 +39,6 @@ record Procedure<Q extends Message, A extends Message>(String name, Q request, A
     /** The destination for commands. The reply may arrive on any thread. */
     interface Target {
         void submit(StreamCommand command, ReplyTo<StreamReply> replyTo);
-    }
-
-    /** Returns a procedure that appears to be unimplemented unless a condition holds. */
-    Procedure<Q, A> onlyIf(BooleanSupplier isSupported) {
-        return new Procedure<>(name, request, response, (message, caller, responder) -> {
-            if (isSupported.getAsBoolean()) {
-                body.call(message, caller, responder);
-            } else {
-                responder.fail(GrpcStatus.UNIMPLEMENTED, name + " is available once all nodes are upgraded");
-            }
-        });
     }
 
     /** Creates a procedure that responds without involving a partition. */

@@ -54,7 +54,7 @@ public final class AdminApi {
         new AccountRoutes().mount(this, router);
         TicketTargetMonitor targets = new TicketTargetMonitor(vertx.getOrCreateContext(), partitions);
         router.auth().enableTickets(targets);
-        new TicketRoutes(targets, router.auth().logouts()).mount(this, router);
+        new TicketRoutes(partitions, targets, router.auth().logouts()).mount(this, router);
         router.rejectUnsupportedMethods("/v1/");
     }
 

@@ -6,6 +6,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.formats.ProblemException;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.quota.StreamQuota;
 import io.vertx.core.Future;
@@ -61,6 +62,10 @@ final class GatewayCommandSender {
         Promise<StreamReply> promise = Promise.promise();
         streams.submit(partition, new StreamCommand.ListScopes(after, limit), replyTo(promise));
         return promise.future().map(reply -> checkReply(reply, StreamReply.NamePage.class));
+    }
+
+    FeatureLevel featureLevel() {
+        return streams.featureLevel();
     }
 
     int partitionOf(String scope) {

@@ -213,11 +213,6 @@ public final class HttpAuthHandler {
         return logouts;
     }
 
-    /** Lets callers revoke tickets only while a condition holds, because version 0.4.0 would still accept them. */
-    public void setRevocationCondition(BooleanSupplier condition) {
-        logouts.setRevocationCondition(condition);
-    }
-
     /** Lets publishers create streams in the scopes that allow it. */
     public void enableCreateOnAppend(PartitionRouter<StreamCommand, StreamReply> streams) {
         streamCreator = new AppendStreamCreator(streams, access, authorizer);

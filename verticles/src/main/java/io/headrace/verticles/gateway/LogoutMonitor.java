@@ -7,13 +7,13 @@ import io.headrace.security.LoginFailedException;
 import io.headrace.security.Principal;
 import io.headrace.security.TicketHolder;
 import io.headrace.security.TicketSubject;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * Revokes ticket subjects, and ends the tickets and sessions that the {@link LogoutStore} lists. Confined to the event
@@ -27,15 +27,10 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
     private final GatewaySecurity security;
     private final SharedLookups<UUID, Long> entries = new SharedLookups<>(this::read);
     private final LogoutStore.Listener listener = this::onEntry;
-    private BooleanSupplier revocationCondition = () -> true;
 
     LogoutMonitor(Context loop, GatewaySecurity security) {
         this.loop = loop;
         this.security = security;
-    }
-
-    void setRevocationCondition(BooleanSupplier condition) {
-        revocationCondition = condition;
     }
 
     /**
@@ -43,12 +38,12 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
      *
      * @throws ProblemException if the caller revokes too often, or if some node would ignore the revocation
      */
-    Future<?> revoke(Principal caller, TicketSubject subject, long blockMillis) {
+    Future<?> revoke(Principal caller, TicketSubject subject, long blockMillis, FeatureLevel level) {
         long now = security.access.clock().millis();
-        if (!revocationCondition.getAsBoolean()) {
+        if (!level.supports(FeatureLevel.V0_5)) {
             throw new ProblemException(
                     412,
-                    "cannot revoke tickets while the cluster has older nodes; complete its"
+                    "cannot revoke tickets while older nodes can join the cluster; complete its"
                             + " upgrade, or change the issuer's password to end all its tickets");
         }
         if (!security.revocations.tryAcquire(caller, now)) {

@@ -44,10 +44,12 @@ final class TicketRoutes {
     private static final long MAX_BLOCK_SECONDS = 86_400;
     private static final int MAX_GRANTS = 32;
 
+    private final GatewayCommandSender partitions;
     private final TicketTargetMonitor targets;
     private final LogoutMonitor logouts;
 
-    TicketRoutes(TicketTargetMonitor targets, LogoutMonitor logouts) {
+    TicketRoutes(GatewayCommandSender partitions, TicketTargetMonitor targets, LogoutMonitor logouts) {
+        this.partitions = partitions;
         this.targets = targets;
         this.logouts = logouts;
     }
@@ -113,7 +115,10 @@ final class TicketRoutes {
         }
         long blockMillis = TimeUnit.SECONDS.toMillis(QueryParameters.positive(context, "block", MAX_BLOCK_SECONDS, 0));
         return HttpAuthHandler.auditChange(
-                        context, action, logouts.revoke(caller, new TicketSubject(issuer, subject), blockMillis))
+                        context,
+                        action,
+                        logouts.revoke(
+                                caller, new TicketSubject(issuer, subject), blockMillis, partitions.featureLevel()))
                 .map(ApiResponse.ok(JsonObject.of(ISSUER, issuer, SUBJECT, subject)));
     }
 

@@ -9,6 +9,7 @@ import io.headrace.security.LoginFailedException;
 import io.headrace.security.Principal;
 import io.headrace.security.TicketHolder;
 import io.headrace.security.TicketTarget;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.HashMap;
@@ -134,6 +135,12 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
             if (isListing || !ids.hasWatchers()) {
                 return;
             }
+            if (!partitions.featureLevel().supports(FeatureLevel.V0_5)) {
+                // The owner may be an older node, which keeps no list.
+                ids.invalidateAll();
+                ids.refresh();
+                return;
+            }
             isListing = true;
             onLoop(partitions.listDeletions(partition, next))
                     .timeout(SharedLookups.TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -141,9 +148,6 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
                         isListing = false;
                         if (listed.succeeded()) {
                             invalidate(listed.result());
-                        } else if (hasStatus(listed.cause(), 412)) {
-                            // The owner may be an older node, which keeps no list.
-                            ids.invalidateAll();
                         }
                         ids.refresh();
                     });

@@ -8,6 +8,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.tables.TableCommand;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,8 @@ public final class PartitionRouter<C, R> {
     private final AtomicReferenceArray<@Nullable HostedPartition<C, R>> local;
     private volatile RemoteTransport<C, R> remote =
             (partition, command, replyTo) -> replyTo.lost("partition " + partition + " is not in this process");
+
+    private volatile Supplier<FeatureLevel> featureLevel = () -> FeatureLevel.LATEST;
 
     private PartitionRouter(ToIntFunction<String> slotOf, int[] table) {
         if (table.length != Slots.COUNT) {
@@ -132,6 +135,16 @@ public final class PartitionRouter<C, R> {
      */
     public void setRemoteTransport(RemoteTransport<C, R> transport) {
         remote = transport;
+    }
+
+    /** Sets the source of {@link #featureLevel}, which must be thread-safe and must not block. */
+    public void setFeatureLevel(Supplier<FeatureLevel> level) {
+        featureLevel = level;
+    }
+
+    /** Returns the level that every node supports. It is the latest, except during a rolling upgrade. */
+    public FeatureLevel featureLevel() {
+        return featureLevel.get();
     }
 
     /** Submits a command to the local or remote partition that owns {@code name}. */

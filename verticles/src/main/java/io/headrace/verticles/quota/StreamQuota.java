@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.quota;
 
-import io.headrace.codecs.name.Names;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
@@ -35,9 +34,7 @@ public final class StreamQuota {
         String rejection = "stream quota exceeded for " + caller.id() + " in scope " + stream.scope() + " (limit: "
                 + maxStreams + ")";
         return submit(partitions, new StreamCommand.DescribeScope(stream.scope()))
-                .compose(reply -> reply instanceof StreamReply.ScopeDescription scope
-                        ? Future.succeededFuture(scope.streams())
-                        : count(partitions, stream.scope(), "", 0, maxStreams))
+                .map(reply -> reply instanceof StreamReply.ScopeDescription scope ? scope.streams() : 0L)
                 .compose(count -> count < maxStreams ? Future.succeededFuture(true) : exists(partitions, stream))
                 .map(isAllowed -> isAllowed ? "" : rejection);
     }
@@ -61,26 +58,5 @@ public final class StreamQuota {
             }
         });
         return promise.future();
-    }
-
-    /** Counts user streams during an upgrade from version 0.3.0, whose partitions cannot describe a scope. */
-    private static Future<Long> count(
-            PartitionRouter<StreamCommand, StreamReply> partitions,
-            String scope,
-            String token,
-            long countSoFar,
-            long maxStreams) {
-        return submit(partitions, new StreamCommand.ListStreams(scope, token, StreamCommand.MAX_PAGE_SIZE))
-                .compose(reply -> {
-                    if (!(reply instanceof StreamReply.NamePage page)
-                            || page.names().isEmpty()) {
-                        return Future.succeededFuture(countSoFar);
-                    }
-                    long sum = countSoFar
-                            + page.names().stream().filter(Names::isUserName).count();
-                    return sum >= maxStreams
-                            ? Future.succeededFuture(sum)
-                            : count(partitions, scope, page.token(), sum, maxStreams);
-                });
     }
 }

@@ -5,11 +5,11 @@ import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.log.LogException;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
 import io.headrace.verticles.cluster.PartitionAssignment;
 import io.headrace.verticles.cluster.ReportedProblem;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -97,19 +97,28 @@ public final class ClusterAdmin implements AutoCloseable {
     }
 
     /**
-     * Verifies, without writing, that the cluster was not created by a version before 0.3.0, even if it was upgraded later.
+     * Verifies, without writing, that the cluster was not created by a version before 0.3.0, even if it was upgraded later,
+     * and that it has completed its upgrade to the {@linkplain FeatureLevel#PREVIOUS previous release}.
      *
      * <p>Version 0.3.0 did not record this, but the creation order of znodes shows it. A node creates {@code nodes} and,
      * since 0.3.0, {@code sessions} before it opens any log. A rebuild creates logs before both or after both. Only an
      * older node therefore creates a log between the two.
      *
-     * @throws LogException if the cluster is older
+     * @throws LogException if the cluster was created by an older version
+     * @throws ClusterException if the cluster must run the previous release first
      */
     public void verifyBaseline() throws InterruptedException {
         // Read in reverse creation order, because other nodes may be creating the cluster.
         long log = creationOrder(RegistryPaths.LOGS + "/segments-0");
         if (log < creationOrder(RegistryPaths.SESSIONS) && creationOrder(RegistryPaths.NODES) < log) {
             throw LogException.olderFormat("this cluster's data");
+        }
+        if (metadata().isPresent() && !storedLevel().supports(FeatureLevel.PREVIOUS)) {
+            throw new ClusterException(
+                    "this cluster must be upgraded to version 0.4.0 first; no data was modified. Run that version on"
+                            + " all nodes until they log \"Enabled the formats of feature level "
+                            + FeatureLevel.PREVIOUS.number() + "\"",
+                    null);
         }
     }
 

@@ -148,7 +148,7 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
 
     /**
      * Removes another node and its claims without waiting for its session to expire. If the node is alive, it acts as on
-     * a lost session. Has no effect on another incarnation, or on a node older than version 0.3.0. The attempt may fail,
+     * a lost session. Has no effect on another incarnation. The attempt may fail,
      * so callers must repeat it until the view changes.
      *
      * @param incarnation see {@link ClusterView#incarnations}

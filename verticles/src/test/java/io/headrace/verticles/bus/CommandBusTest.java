@@ -6,10 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
-import io.headrace.engine.streams.api.StreamCommand;
-import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.verticles.bus.CommandBus.RetryOptions;
-import io.headrace.verticles.cluster.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -229,26 +226,5 @@ final class CommandBusTest {
     void rejectsUnknownReplyType() throws Exception {
         stubNode("b", message -> message.reply(Buffer.buffer("\0what?")));
         assertThat(outcome(bus(SHORT))).contains("a reply of unknown type");
-    }
-
-    @Test
-    void answersScopeSettingsLocallyUntilClusterIsUpgraded() {
-        CommandBus<StreamCommand, StreamReply> bus =
-                new CommandBus<>(vertx, "streams", StreamCommand.class, StreamReply.class, partition -> owner, LONG);
-        bus.setGate(command -> StreamCommandGate.check(command, () -> FeatureLevel.COMPRESSION));
-        StreamCommand describe = new StreamCommand.DescribeScope("s");
-        Outcome outcome = new Outcome();
-
-        bus.submit(0, describe, outcome);
-
-        assertThat(outcome.result.getNow("")).contains("FAILED_PRECONDITION");
-        assertThat(bus.sent()).isZero();
-        StreamCommand deletions = new StreamCommand.ListDeletions(0, 0);
-        assertThat(StreamCommandGate.check(deletions, () -> FeatureLevel.MANY_STREAMS))
-                .isPresent();
-        assertThat(StreamCommandGate.check(deletions, () -> FeatureLevel.ISOLATION))
-                .isEmpty();
-        assertThat(StreamCommandGate.check(describe, () -> FeatureLevel.MANY_STREAMS))
-                .isEmpty();
     }
 }

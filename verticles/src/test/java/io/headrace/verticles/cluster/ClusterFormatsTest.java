@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.Role;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
@@ -30,7 +31,7 @@ final class ClusterFormatsTest {
     void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
                 + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
-                + "\"refused\":[\"segments-1\",\"segments-2\"],\"assignment\":true,\"level\":7}";
+                + "\"refused\":[\"segments-1\",\"segments-2\"],\"level\":7}";
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);
@@ -52,11 +53,11 @@ final class ClusterFormatsTest {
         baseline.remove("level");
         NodeInfo newer = NodeInfoFixtures.newerNode("n2", 1);
         ClusterView mixed = new ClusterView(1, Map.of("n1", NodeInfo.fromJson(baseline), "n2", newer), Map.of());
-        assertThat(mixed.featureLevel()).isEqualTo(FeatureLevel.BASELINE);
+        assertThat(mixed.featureLevel()).isEqualTo(FeatureLevel.NONE);
         assertThat(mixed.featureLevel().supports(newer.featureLevel())).isFalse();
         ClusterView upgraded = new ClusterView(1, Map.of("n2", newer), Map.of());
         assertThat(upgraded.featureLevel().supports(newer.featureLevel())).isTrue();
-        assertThat(ClusterView.EMPTY.featureLevel()).isEqualTo(FeatureLevel.BASELINE);
+        assertThat(ClusterView.EMPTY.featureLevel()).isEqualTo(FeatureLevel.NONE);
     }
 
     @Test

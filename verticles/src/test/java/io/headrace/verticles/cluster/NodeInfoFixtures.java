@@ -3,6 +3,7 @@ package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.Role;
+import io.headrace.verticles.host.FeatureLevel;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -20,6 +20,7 @@ import io.headrace.security.TicketHolder;
 import io.headrace.security.TicketSubject;
 import io.headrace.security.TicketTarget;
 import io.headrace.verticles.access.TestAccess;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Context;
@@ -104,6 +105,7 @@ final class PermissionWatcherTest {
                 .toCompletableFuture()
                 .join();
         PartitionRouter<StreamCommand, StreamReply> streams = PartitionRouter.ofScopes(new int[Slots.COUNT]);
+        streams.setFeatureLevel(() -> isUpgraded ? FeatureLevel.LATEST : FeatureLevel.V0_4);
         streams.setRemoteTransport((partition, command, replyTo) -> {
             if (isAvailable) {
                 replyTo.reply(execute(command));
@@ -220,9 +222,8 @@ final class PermissionWatcherTest {
 
     @Test
     void refusesRevocationThatOlderNodesWouldIgnore() {
-        logouts.setRevocationCondition(() -> false);
-
-        assertThatThrownBy(() -> revoke(0)).hasMessageContaining("complete its upgrade");
+        assertThatThrownBy(() -> await(() -> logouts.revoke(site, holder(0).ticketSubject(), 0, FeatureLevel.V0_4)))
+                .hasMessageContaining("complete its upgrade");
     }
 
     @Test
@@ -230,10 +231,10 @@ final class PermissionWatcherTest {
         TicketSubject subject = holder(0).ticketSubject();
         // The hour may change once.
         assertThatThrownBy(() -> onLoop(() -> IntStream.rangeClosed(0, 2 * LogoutMonitor.MAX_REVOCATIONS_PER_HOUR)
-                        .forEach(i -> logouts.revoke(site, subject, 0))))
+                        .forEach(i -> logouts.revoke(site, subject, 0, FeatureLevel.LATEST))))
                 .hasMessageContaining("10000 revocations in one hour");
 
-        await(() -> logouts.revoke(AccessService.UNRESTRICTED, subject, 0));
+        await(() -> logouts.revoke(AccessService.UNRESTRICTED, subject, 0, FeatureLevel.LATEST));
         access.advanceClock(Duration.ofHours(1));
         revoke(0);
     }
@@ -244,9 +245,8 @@ final class PermissionWatcherTest {
             boolean isComplete = list.owner() == owner;
             List<StreamName> names =
                     isComplete ? deleted.stream().skip(list.count()).toList() : List.of();
-            return isUpgraded
-                    ? new StreamReply.Deletions(owner, deleted.size(), isComplete, names)
-                    : new StreamReply.Failed(StreamReply.Code.FAILED_PRECONDITION, "older nodes");
+            assertThat(isUpgraded).as("the owner understands the command").isTrue();
+            return new StreamReply.Deletions(owner, deleted.size(), isComplete, names);
         }
         lookups++;
         return deleted.contains(new StreamName("s", ((StreamCommand.GetTableConfiguration) command).table()))
@@ -280,7 +280,7 @@ final class PermissionWatcherTest {
     }
 
     private void revoke(int number) {
-        await(() -> logouts.revoke(site, holder(number).ticketSubject(), 0));
+        await(() -> logouts.revoke(site, holder(number).ticketSubject(), 0, FeatureLevel.LATEST));
     }
 
     /** Resets the counts, and runs ticks with all the work that they start. */

@@ -132,23 +132,11 @@ final class TicketTest {
     }
 
     @Test
-    void exchangesOnlyWholeStreamTicketsWithVersion030() throws Exception {
-        TicketGrant limited = new TicketGrant(STREAM, KeySelection.key(bytes("ann")), true, false);
-        assertThat(claimsOf(access.control
-                                .issueTicket(admin, "", Quota.UNLIMITED, 0, List.of(limited), Long.MAX_VALUE)
-                                .text())
-                        .getAudience())
-                .doesNotContain("ticket");
-
-        JWTClaimsSet whole = claimsOf(ticket("t"));
-        assertThat(whole.getAudience()).containsExactly("ticket");
-        assertThat(whole.getClaim("resource")).isEqualTo("prn::/scope:s/stream:t");
-
+    void acceptsWholeStreamTicketOfPreviousRelease() throws Exception {
         SignedJWT old = new SignedJWT(
                 new JWSHeader(JWSAlgorithm.HS512),
-                new JWTClaimsSet.Builder(whole)
-                        .claim("grants", null)
-                        .claim("for", null)
+                new JWTClaimsSet.Builder(claimsOf(ticket("t")))
+                        .audience("ticket")
                         .build());
         old.sign(new MACSigner(Files.readAllLines(directory.resolve("keys")).get(0)));
         assertThat(allowed(

@@ -3,7 +3,6 @@ package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.RejectedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -190,11 +189,9 @@ public final class ServerTarget implements MirrorTarget {
 
     @Override
     public Future<Void> deleteSegment(StreamName stream, long segment) {
-        // Version 0.3.0 rejects the step, but deletes the segment when the stream is truncated.
         return calls.deleteSegment(SegmentOperations.nameOf(stream, segment))
-                .recover(cause -> cause instanceof NotFoundException || cause instanceof RejectedException
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(cause));
+                .recover(cause ->
+                        cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
     @Override

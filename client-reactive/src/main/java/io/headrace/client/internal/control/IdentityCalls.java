@@ -18,8 +18,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Looks up the identity of streams and tables. This is the client's only means of detecting recreation. Pravega and
- * Headrace 0.2.0 have no IDs, so their first segment number is taken from the first epoch. Results are not cached.
+ * Looks up the identity of streams and tables. This is the client's only means of detecting recreation. Pravega
+ * has no IDs, so its first segment number is taken from the first epoch. Results are not cached.
  * Confined to the event loop.
  */
 public final class IdentityCalls {

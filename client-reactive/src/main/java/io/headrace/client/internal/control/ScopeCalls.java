@@ -96,8 +96,7 @@ public final class ScopeCalls {
     private static <T> Future<T> translate(Throwable cause, String scope) {
         if (GrpcStatusMapper.isUnimplemented(cause)) {
             return Future.failedFuture(new RejectedException(
-                    "the server does not support scope settings; use a Headrace version later than 0.3.0",
-                    cause.getCause()));
+                    "the server does not support scope settings; use a Headrace server", cause.getCause()));
         }
         return Future.failedFuture(
                 cause instanceof NotFoundException
@@ -139,7 +138,7 @@ public final class ScopeCalls {
         return streams(StreamsInScopeRequest.newBuilder(), scope, from);
     }
 
-    /** Lists streams by prefix. Pravega and Headrace 0.3.0 ignore the prefix, so the caller must also filter the names. */
+    /** Lists streams by prefix. Pravega ignores the prefix, so the caller must also filter the names. */
     public Future<Page<String, StreamName>> streamsWithPrefix(String scope, String prefix, String from) {
         return streams(StreamsInScopeRequest.newBuilder().setPrefix(prefix), scope, from);
     }

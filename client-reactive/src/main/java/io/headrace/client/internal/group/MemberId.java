@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * Identifies one session of a reader. The group state stores it as {@code name~timeoutMillis~session}. Reader names
  * cannot contain a tilde, so these IDs differ from those of readers without a session, such as the Pravega client's.
  *
- * <p>A leading zero in the session marks a member that consults leases. Version 0.3.0 accepts such IDs, but never writes them.
+ * <p>The session has a leading zero, without which members of version 0.4.0 would store a heartbeat instead of renewing a lease.
  *
  * @param name the name that the application chose
  * @param session a random number that distinguishes sessions with the same name; see {@link #newSession}
@@ -33,11 +33,6 @@ record MemberId(String name, Duration timeout, long session) {
     /** Returns whether an ID from the group state has a session. Faster than {@link #parse}. */
     static boolean hasSession(String id) {
         return id.indexOf('~') >= 0;
-    }
-
-    /** Returns whether an ID from the group state belongs to a member that renews and consults leases. */
-    static boolean usesLeases(String id) {
-        return id.startsWith("~0", id.lastIndexOf('~'));
     }
 
     UUID leaseAttribute(boolean isRenewal) {

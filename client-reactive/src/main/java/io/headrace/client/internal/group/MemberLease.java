@@ -65,11 +65,11 @@ final class MemberLease {
 
     private void onRenewal(long sentNanos, boolean isRenewed) {
         GroupState state = environment.current();
-        // Older members expire others by their stored heartbeats, and Pravega readers balance by them.
+        // Pravega readers balance by the stored heartbeats.
         if (isRenewed
                 && isValid(environment.nanoTime())
                 && state.isOnline(id.toString())
-                && state.assigned().keySet().stream().allMatch(MemberId::usesLeases)) {
+                && state.assigned().keySet().stream().allMatch(MemberId::hasSession)) {
             extend(sentNanos);
         } else {
             isHeartbeatDue = true;

@@ -83,7 +83,7 @@ final class ProducerFencer {
     }
 
     /**
-     * Serves Pravega and Headrace 0.3.0, whose response is intended for transactions: its IDs contain the requested epoch
+     * Serves Pravega, whose response is intended for transactions: its IDs contain the requested epoch
      * rather than each segment's creation epoch.
      */
     private Future<List<StreamSegment>> inferSegmentsOf(int epoch, List<Long> all) {

@@ -162,8 +162,7 @@ public final class TableWatchSubscription<K, V> extends LoopSubscription<TableCh
     }
 
     private RejectedException unsupportedError() {
-        return new RejectedException(
-                "the server cannot watch table " + access.name() + "; upgrade all nodes to Headrace 0.4 or later");
+        return new RejectedException("the server cannot watch table " + access.name() + "; use a Headrace server");
     }
 
     private void onFailure(Read read, Backoff backoff, HeadraceException cause) {

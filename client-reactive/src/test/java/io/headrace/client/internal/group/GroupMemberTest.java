@@ -323,9 +323,9 @@ final class GroupMemberTest {
     }
 
     @Test
-    void storesHeartbeatsForMemberOfPreviousVersion() {
+    void storesHeartbeatsForReaderWithoutSession() {
         Member member = startAndAwait("a", 4);
-        group.server.append(List.of(new AddReader("old~600000~5f3a9c1e")));
+        group.server.append(List.of(new AddReader("pravega")));
 
         for (int i = 0; i < 30; i++) {
             Long before = state().distances().get(member.id);

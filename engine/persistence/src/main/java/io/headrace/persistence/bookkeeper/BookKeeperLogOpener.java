@@ -73,7 +73,7 @@ final class BookKeeperLogOpener {
                 .write(
                         context.partition(),
                         stored.version(),
-                        context.compression().isEnabled() ? raised.withCompression() : raised,
+                        raised,
                         Callback.of(
                                 outcome -> loop.execute(() -> onEpochWritten(raised.epoch(), outcome)),
                                 this::failOnLoop));

@@ -9,6 +9,7 @@ import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.platform.TcpKeepAlive;
+import io.headrace.tiering.compression.CompressionPolicy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -65,14 +66,19 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     private final BookieSpaceMonitor space;
     private final BookieProber prober;
     private final LeaseRenewer leases;
-    private final LogCompression compression = new LogCompression();
+    private final CompressionPolicy compression;
     private final Set<BookKeeperPartitionLog> openLogs = ConcurrentHashMap.newKeySet();
 
     /** Tracks pending ledger closes: one party per closing ledger, plus one for the store. */
     private final Phaser pendingCloses = new Phaser(1);
 
     private BookKeeperLogStore(
-            LogOptions options, ZooKeeperSession session, BookKeeper client, ScheduledExecutorService background) {
+            LogOptions options,
+            CompressionPolicy compression,
+            ZooKeeperSession session,
+            BookKeeper client,
+            ScheduledExecutorService background) {
+        this.compression = compression;
         this.options = options;
         this.session = session;
         this.client = client;
@@ -94,7 +100,16 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      * @throws LogException UNAVAILABLE if the connection attempt times out
      */
     public static BookKeeperLogStore connect(LogOptions options) throws InterruptedException {
-        return connect(options, () -> BookKeeperClientFactory.connect(configuration(options), options.zooKeeper()));
+        return connect(options, CompressionPolicy.fixed(true));
+    }
+
+    /** Like {@link #connect(LogOptions)}, but compresses entries only as the policy permits. */
+    public static BookKeeperLogStore connect(LogOptions options, CompressionPolicy compression)
+            throws InterruptedException {
+        return connect(
+                options,
+                compression,
+                () -> BookKeeperClientFactory.connect(configuration(options), options.zooKeeper()));
     }
 
     /** Creates the BookKeeper client. The store is responsible for closing it. */
@@ -103,6 +118,12 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     static BookKeeperLogStore connect(LogOptions options, ClientFactory clientFactory) throws InterruptedException {
+        return connect(options, CompressionPolicy.fixed(true), clientFactory);
+    }
+
+    private static BookKeeperLogStore connect(
+            LogOptions options, CompressionPolicy compression, ClientFactory clientFactory)
+            throws InterruptedException {
         ScheduledExecutorService background =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("log-background"));
         BookKeeper client = null;
@@ -113,7 +134,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
             session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), background);
             createRoot(session, options.metadataMillis());
             connected = true;
-            return new BookKeeperLogStore(options, session, client, background);
+            return new BookKeeperLogStore(options, compression, session, client, background);
         } catch (IOException | BKException | KeeperException e) {
             throw new LogException(
                     LogException.Kind.UNAVAILABLE,
@@ -211,8 +232,8 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         return prober;
     }
 
-    /** Returns the switch and the counters for the compression of entries. */
-    public LogCompression compression() {
+    /** Returns the policy, which counts the bytes of all appended frames once, regardless of the number of replicas. */
+    public CompressionPolicy compression() {
         return compression;
     }
 

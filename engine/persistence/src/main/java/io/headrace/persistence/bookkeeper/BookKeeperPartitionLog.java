@@ -102,7 +102,7 @@ final class BookKeeperPartitionLog implements PartitionLog {
         this.loop = context.loop();
         this.owned = owned;
         this.chain = chain;
-        this.encoder = new LedgerEntryEncoder(context, owned);
+        this.encoder = new LedgerEntryEncoder(context);
         this.pending = new PendingAppends(context.partition(), nextFrame, System::nanoTime);
         this.current = new OpenLedger(context.ledgers(), encoder, newLedger, nextFrame, this::scheduleCompletion);
         this.reads = new LedgerFrameReader(context, chain, epoch());
@@ -229,7 +229,6 @@ final class BookKeeperPartitionLog implements PartitionLog {
                 return;
             }
             lease.renewIfDue();
-            encoder.upgradeDescriptorIfNeeded();
             if (!mayDelete && lease.havePredecessorsExpired()) {
                 mayDelete = true;
                 deleteTruncated();

@@ -2,6 +2,7 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.partition.Loop;
+import io.headrace.tiering.compression.CompressionPolicy;
 import java.util.Set;
 import java.util.concurrent.Phaser;
 
@@ -15,7 +16,7 @@ record LogContext(
         String partition,
         Loop loop,
         LogOptions options,
-        LogCompression compression,
+        CompressionPolicy compression,
         LogDescriptorStore nodes,
         LedgerClient ledgers,
         BookieSpaceMonitor space,

@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 /**
  * The persistent metadata of a log, stored in its znode.
  *
- * <p>The storage format is big-endian. Versions 3 and 4 have the same fields.
+ * <p>The storage format is big-endian. Version 3, which is only read, has the same fields, but its log has no compressed entries.
  *
  * <pre>
  * i32 magic "HRLD" | u8 version
@@ -31,19 +31,11 @@ import java.util.zip.CRC32C;
  * @param checkpoints the checkpoints available for recovery, newest first; if empty, recovery starts at the beginning
  *     of the log
  * @param ledgers the ledger chain, oldest first
- * @param allowsCompression whether entries may be compressed. Stored as version 4, so that Headrace 0.3.0 rejects the log
- *     before fencing its owner, instead of reporting the entries as corrupt
  */
-record LogDescriptor(
-        long epoch,
-        UUID attempt,
-        long truncation,
-        List<Checkpoint> checkpoints,
-        List<LedgerRef> ledgers,
-        boolean allowsCompression) {
+record LogDescriptor(long epoch, UUID attempt, long truncation, List<Checkpoint> checkpoints, List<LedgerRef> ledgers) {
     private static final int MAGIC = 0x48524C44;
-    private static final int VERSION = 3;
-    private static final int COMPRESSED_VERSION = 4;
+    private static final int BASELINE_VERSION = 3;
+    private static final int VERSION = 4;
     private static final int FIXED_BYTES = 4 + 1 + 8 + 16 + 8 + 1 + 4 + 4;
     private static final int CHECKPOINT_BYTES = 8 + 2;
     private static final int LEDGER_BYTES = 16;
@@ -61,31 +53,27 @@ record LogDescriptor(
 
     /** Returns the descriptor of a log that has never been opened. */
     static LogDescriptor empty() {
-        return new LogDescriptor(0, new UUID(0, 0), 1, List.of(), List.of(), false);
-    }
-
-    LogDescriptor withCompression() {
-        return new LogDescriptor(epoch, attempt, truncation, checkpoints, ledgers, true);
+        return new LogDescriptor(0, new UUID(0, 0), 1, List.of(), List.of());
     }
 
     LogDescriptor withEpoch(long newEpoch) {
-        return new LogDescriptor(newEpoch, attempt, truncation, checkpoints, ledgers, allowsCompression);
+        return new LogDescriptor(newEpoch, attempt, truncation, checkpoints, ledgers);
     }
 
     LogDescriptor withAttempt(UUID newAttempt) {
-        return new LogDescriptor(epoch, newAttempt, truncation, checkpoints, ledgers, allowsCompression);
+        return new LogDescriptor(epoch, newAttempt, truncation, checkpoints, ledgers);
     }
 
     LogDescriptor withTruncation(long newTruncation) {
-        return new LogDescriptor(epoch, attempt, newTruncation, checkpoints, ledgers, allowsCompression);
+        return new LogDescriptor(epoch, attempt, newTruncation, checkpoints, ledgers);
     }
 
     LogDescriptor withCheckpoints(List<Checkpoint> newCheckpoints) {
-        return new LogDescriptor(epoch, attempt, truncation, newCheckpoints, ledgers, allowsCompression);
+        return new LogDescriptor(epoch, attempt, truncation, newCheckpoints, ledgers);
     }
 
     LogDescriptor withLedgers(List<LedgerRef> newLedgers) {
-        return new LogDescriptor(epoch, attempt, truncation, checkpoints, newLedgers, allowsCompression);
+        return new LogDescriptor(epoch, attempt, truncation, checkpoints, newLedgers);
     }
 
     /**
@@ -113,9 +101,7 @@ record LogDescriptor(
             checkpointBytes += CHECKPOINT_BYTES + location(checkpoint).length;
         }
         ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + checkpointBytes + LEDGER_BYTES * ledgers.size());
-        out.putInt(MAGIC)
-                .put((byte) (allowsCompression ? COMPRESSED_VERSION : VERSION))
-                .putLong(epoch);
+        out.putInt(MAGIC).put((byte) VERSION).putLong(epoch);
         out.putLong(attempt.getMostSignificantBits()).putLong(attempt.getLeastSignificantBits());
         out.putLong(truncation).put((byte) checkpoints.size());
         for (Checkpoint checkpoint : checkpoints) {
@@ -149,11 +135,11 @@ record LogDescriptor(
             if (in.getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
                 throw new IllegalArgumentException("checksum mismatch");
             }
-            if (version != VERSION && version != COMPRESSED_VERSION) {
-                throw version < VERSION
+            if (version != BASELINE_VERSION && version != VERSION) {
+                throw version < BASELINE_VERSION
                         ? LogException.olderFormat("the log")
                         : LogException.newerFormat("log descriptor has unsupported format version " + version
-                                + ", expected at most " + COMPRESSED_VERSION);
+                                + ", expected at most " + VERSION);
             }
             long epoch = in.getLong();
             UUID attempt = new UUID(in.getLong(), in.getLong());
@@ -170,7 +156,7 @@ record LogDescriptor(
             for (int i = 0; i < count; i++) {
                 ledgers.add(new LedgerRef(in.getLong(), in.getLong()));
             }
-            return new LogDescriptor(epoch, attempt, truncation, checkpoints, ledgers, version == COMPRESSED_VERSION);
+            return new LogDescriptor(epoch, attempt, truncation, checkpoints, ledgers);
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
             throw new IllegalArgumentException("unexpected end of data", e);
         }

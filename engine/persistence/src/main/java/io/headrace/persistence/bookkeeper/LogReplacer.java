@@ -42,7 +42,7 @@ public final class LogReplacer {
      */
     public void replace(String partition, long epoch, Checkpoint checkpoint) throws InterruptedException {
         byte[] descriptor = new LogDescriptor(
-                        epoch, UUID.randomUUID(), checkpoint.frame() + 1, List.of(checkpoint), List.of(), false)
+                        epoch, UUID.randomUUID(), checkpoint.frame() + 1, List.of(checkpoint), List.of())
                 .encode();
         String path = LogDescriptorStore.path(partition);
         try {

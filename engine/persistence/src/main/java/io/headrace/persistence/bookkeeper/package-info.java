@@ -14,8 +14,8 @@
  * the ledgers in the chain, which fences the previous owner, and adds a new ledger. As a second safeguard, a log
  * acknowledges appends only if ZooKeeper has recently confirmed its epoch ({@code OwnershipLease}).
  *
- * <p><b>Compression.</b> A log compresses each frame on its event loop ({@code LedgerEntryFormat}), but only after its
- * descriptor has been stored in a version that older nodes reject. Bookies, replica verification and re-replication treat
+ * <p><b>Compression.</b> A log compresses each frame on its event loop ({@code LedgerEntryFormat}).
+ * Bookies, replica verification and re-replication treat
  * entries as opaque bytes. All limits and the rollover size count uncompressed bytes.
  *
  * <p><b>Protocol.</b> Clients use version 3 of BookKeeper's protocol. Version 2 copies less, but lacks features that

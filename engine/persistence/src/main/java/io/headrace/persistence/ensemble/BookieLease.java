@@ -207,13 +207,10 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
 
     /** The state of {@link #acquire}. Each step can be repeated after a lost response. */
     private final class Acquisition {
-        private long waitingSince = System.nanoTime();
+        private long waitingSince;
 
         /** The transaction ID of the predecessor's last renewal, or 0 before it has been read. */
         private long lastRenewal;
-
-        /** The transaction ID that created the current registration, or 0 if there is none. */
-        private long lastRegistration;
 
         /** The part of the predecessor's lease that follows the revocation. Clients disconnect during this time. */
         private long remainingMillis;
@@ -221,6 +218,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         /** Returns whether this incarnation is the holder. */
         boolean advance(ZooKeeper client) throws IOException, KeeperException, InterruptedException {
             if (client.exists(parent, false) == null) {
+                rejectIfKnownWithoutLease(client);
                 ZkUtils.createFullPathOptimistic(
                         client, parent, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             }
@@ -236,15 +234,13 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
                 Stat renewal = new Stat();
                 LeaseHolder holder = LeaseHolder.decode(client.getData(previous, false, renewal));
                 if (!holder.lock().equals(self.lock())) {
-                    if (!isSilent(holder, renewal.getMzxid()) || isRegisteredWithoutLease(renewal.getMzxid())) {
+                    if (!isSilent(holder, renewal.getMzxid())) {
                         return false;
                     }
                     // If this process crashes during the remaining wait, its restart must wait too.
                     next = new LeaseHolder(self.address(), "", holder.leaseMillis());
                 }
                 changes.add(Op.delete(previous, renewal.getVersion()));
-            } else if (isRegisteredWithoutLease(0)) {
-                return false;
             }
             changes.add(Op.setData(parent, self.address().getBytes(StandardCharsets.UTF_8), stat.getVersion()));
             changes.add(Op.create(path, next.encode(), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
@@ -253,15 +249,13 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             return true;
         }
 
-        /**
-         * Returns whether a process has registered since the given renewal. Version 0.3.0 takes no lease, also after a
-         * downgrade, so only the expiry of its registration shows that it has stopped.
-         */
-        private boolean isRegisteredWithoutLease(long renewal) {
-            if (lastRegistration > renewal && millisSince(waitingSince) > 3 * self.leaseMillis()) {
-                throw alreadyRunning("in another process");
+        /** Older bookies take no lease, so this directory could be a copy of one that is running. */
+        private void rejectIfKnownWithoutLease(ZooKeeper client) throws KeeperException, InterruptedException {
+            if (client.exists(BookieSettings.LEDGERS_PATH + "/cookies/" + bookie, false) != null) {
+                throw new EnsembleException(
+                        "the bookie in " + options.directory()
+                                + " must be upgraded to version 0.4.0 first, like the rest of its cluster; no data was modified");
             }
-            return lastRegistration > renewal;
         }
 
         /** Returns whether the holder has not renewed for two thirds of its lease. */
@@ -276,7 +270,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
                         bookie,
                         holder.address());
             } else if (renewal != lastRenewal) {
-                throw alreadyRunning("at " + holder.address());
+                throw alreadyRunning(holder.address());
             }
             return millisSince(waitingSince) >= holder.leaseMillis() - remainingMillis;
         }
@@ -284,20 +278,17 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         /** Reads the bookie's registrations, and returns the operations that would remove them. */
         private List<Op> readRegistrations(ZooKeeper client) throws KeeperException, InterruptedException {
             List<Op> deletions = new ArrayList<>();
-            lastRegistration = 0;
             for (String list : List.of("/available/", "/available/readonly/")) {
                 String registration = BookieSettings.LEDGERS_PATH + list + bookie;
-                Stat stat = client.exists(registration, false);
-                if (stat != null) {
-                    lastRegistration = Math.max(lastRegistration, stat.getCzxid());
+                if (client.exists(registration, false) != null) {
                     deletions.add(Op.delete(registration, -1));
                 }
             }
             return deletions;
         }
 
-        private EnsembleException alreadyRunning(String location) {
-            return new EnsembleException(bookie + " is already running " + location + ", and " + options.directory()
+        private EnsembleException alreadyRunning(String address) {
+            return new EnsembleException(bookie + " is already running at " + address + ", and " + options.directory()
                     + " is a copy of its directory; to add a bookie, start this one with an empty directory");
         }
     }

@@ -24,7 +24,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -49,7 +48,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     /** Restores from local files, so that these restores do not queue behind downloads from an unresponsive storage. */
     private final ExecutorService localRestoreExecutor;
 
-    private volatile BooleanSupplier embeddingCondition = () -> false;
+    private volatile boolean mayEmbed = true;
     private volatile boolean isLocal;
     private volatile Optional<CheckpointReplicator> replicator = Optional.empty();
 
@@ -117,11 +116,11 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     /**
-     * Stores small checkpoints as one chunk while a thread-safe condition holds. Version 0.3.0 cannot read them. They rely on
-     * the previous checkpoint and the log for redundancy, so a rebuild, which leaves neither, must not set a condition.
+     * Sets whether small checkpoints are stored as one chunk, which is the default. They rely on the previous checkpoint and
+     * the log for redundancy, so a rebuild, which leaves neither, must disable this.
      */
-    public void setEmbeddingCondition(BooleanSupplier condition) {
-        embeddingCondition = condition;
+    public void setEmbedding(boolean isEnabled) {
+        mayEmbed = isEnabled;
     }
 
     /**
@@ -161,7 +160,7 @@ public final class RocksCheckpointStore implements CheckpointStore, AutoCloseabl
     }
 
     boolean mayEmbed() {
-        return embeddingCondition.getAsBoolean();
+        return mayEmbed;
     }
 
     @Override

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pairs each handler with BookKeeper's own counterpart, which version 0.3.0 uses. */
+/** Pairs each handler with BookKeeper's own counterpart. */
 class AddRequestCodecTest {
     private static final int DIGEST_BYTES = 36;
 

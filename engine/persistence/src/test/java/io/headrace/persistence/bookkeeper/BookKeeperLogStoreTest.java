@@ -46,8 +46,6 @@ class BookKeeperLogStoreTest extends LogStoreContract {
         LogOptions options = LogOptions.of(ensemble.connectString());
         store = BookKeeperLogStore.connect(options);
         rolling = BookKeeperLogStore.connect(options.withRollBytes(10_000));
-        store.compression().setCondition(() -> true);
-        rolling.compression().setCondition(() -> true);
     }
 
     @AfterAll
@@ -146,29 +144,20 @@ class BookKeeperLogStoreTest extends LogStoreContract {
     }
 
     @Test
-    void compressesOnlyAfterUpgradingDescriptor() throws InterruptedException {
-        try (BookKeeperLogStore upgraded = BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()))) {
-            CompressionPolicy policy = upgraded.compression().policy();
-            PartitionLog log = open(upgraded);
-            append(log, 1);
-            assertThat(storedDescriptor().allowsCompression()).isFalse();
-            await(this.<Done>call(appended -> {
-                upgraded.compression().setCondition(() -> true);
-                log.append(2, buffer(bytes(2)), appended);
-            }));
-            assertThat(policy.outputBytes()).isPositive().isEqualTo(policy.inputBytes());
+    void readsCompressedEntriesAfterCompressionIsDisabled() throws InterruptedException {
+        CompressionPolicy enabled = store.compression();
+        long saved = enabled.inputBytes() - enabled.outputBytes();
+        PartitionLog log = open(store);
+        for (int frame = 1; frame <= 3; frame++) {
+            append(log, frame);
+        }
+        assertThat(enabled.inputBytes() - enabled.outputBytes()).isGreaterThan(saved);
 
-            eventually("the descriptor is upgraded", () -> storedDescriptor().allowsCompression());
-            truncate(log, 1); // completes after the owner has learned of the upgrade
-            append(log, 3);
-            long saved = policy.inputBytes() - policy.outputBytes();
-            assertThat(saved).isPositive();
-
-            upgraded.compression().setCondition(() -> false);
-            PartitionLog next = open(upgraded);
+        CompressionPolicy disabled = CompressionPolicy.fixed(false);
+        try (BookKeeperLogStore plain = BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()), disabled)) {
+            PartitionLog next = open(plain);
             append(next, 4);
-            assertThat(policy.inputBytes() - policy.outputBytes()).isEqualTo(saved);
-            assertThat(storedDescriptor().allowsCompression()).isTrue();
+            assertThat(disabled.outputBytes()).isPositive().isEqualTo(disabled.inputBytes());
             assertThatFramesAre(next, 1, 4);
         }
     }
@@ -209,11 +198,5 @@ class BookKeeperLogStoreTest extends LogStoreContract {
             assertThat(batch.stream().mapToInt(bytes -> bytes.length).sum()).isLessThanOrEqualTo(4 * Frame.MAX_BYTES);
             frame += batch.size();
         }
-    }
-
-    private LogDescriptor storedDescriptor() {
-        LogDescriptorStore.VersionedDescriptor stored =
-                await(call(read -> store.nodes().read(partition, read)));
-        return stored.descriptor();
     }
 }

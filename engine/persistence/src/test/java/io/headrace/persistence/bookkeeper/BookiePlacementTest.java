@@ -208,7 +208,7 @@ final class BookiePlacementTest {
                     "test",
                     logs.loop(),
                     options.withSessionTimeout(leaseMillis),
-                    new LogCompression(),
+                    store.compression(),
                     store.nodes(),
                     store.ledgers(),
                     store.space(),

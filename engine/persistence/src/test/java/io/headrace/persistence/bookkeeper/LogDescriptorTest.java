@@ -21,8 +21,7 @@ class LogDescriptorTest {
             new UUID(0x0123456789ABCDEFL, 0xFEDCBA9876543210L),
             12,
             List.of(new Checkpoint("42", 11)),
-            List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)),
-            false);
+            List.of(new LedgerRef(3, 9), new LedgerRef(5, 1L << 40)));
 
     /**
      * {@link #DESCRIPTOR} plus an older checkpoint, encoded in format version 3. Do not change: existing znodes use
@@ -37,8 +36,7 @@ class LogDescriptorTest {
             DESCRIPTOR.withCheckpoints(List.of(new Checkpoint("42", 11), new Checkpoint("a/b", 4)));
 
     @Test
-    void roundTripsFormat3AndRejectsFormat2() {
-        assertThat(HexFormat.of().formatHex(WITH_TWO_CHECKPOINTS.encode())).isEqualTo(VERSION_3);
+    void readsFormat3AndRejectsFormat2() {
         assertThat(LogDescriptor.decode(HexFormat.of().parseHex(VERSION_3))).isEqualTo(WITH_TWO_CHECKPOINTS);
         String version2 = VERSION_3.replace("48524c4403", "48524c4402").replace("3e58387f", "35b4db68");
         assertThatThrownBy(() -> LogDescriptor.decode(HexFormat.of().parseHex(version2)))
@@ -46,13 +44,10 @@ class LogDescriptorTest {
     }
 
     @Test
-    void usesFormat4OnceCompressionIsAllowed() {
+    void roundTripsFormat4() {
         String version4 = VERSION_3.replace("48524c4403", "48524c4404").replace("3e58387f", "0dde911a");
-        assertThat(HexFormat.of()
-                        .formatHex(WITH_TWO_CHECKPOINTS.withCompression().encode()))
-                .isEqualTo(version4);
-        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(version4)))
-                .isEqualTo(WITH_TWO_CHECKPOINTS.withCompression());
+        assertThat(HexFormat.of().formatHex(WITH_TWO_CHECKPOINTS.encode())).isEqualTo(version4);
+        assertThat(LogDescriptor.decode(HexFormat.of().parseHex(version4))).isEqualTo(WITH_TWO_CHECKPOINTS);
     }
 
     @Test

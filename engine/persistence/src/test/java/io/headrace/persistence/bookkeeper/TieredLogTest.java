@@ -150,7 +150,6 @@ class TieredLogTest {
                         command -> logs.loop().execute(() -> partition().submit(command, ignoreReply)),
                         new TierOptions(4 << 20, 1, 512L << 20, TierLimits.DEFAULT),
                         TierBudgets.ofBlockCache(16 << 20),
-                        () -> true,
                         InlineLimits.of(0),
                         () -> true,
                         newStatus -> status = newStatus));

@@ -17,7 +17,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.bookkeeper.util.ZkUtils;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,19 +47,19 @@ final class BookieLeaseTest {
         }
     }
 
-    /** A killed bookie left its lease behind, and was then restarted with version 0.3.0. */
     @Test
-    @Tag("long")
     void rejectsCopyOfBookieThatRegisteredWithoutLease() throws Exception {
         try (TestZooKeeper server = TestZooKeeper.start(directory);
                 BookieLease copy =
                         new BookieLease(options(server, Duration.ofSeconds(1)), "bookie", "copy", losses::add)) {
-            byte[] holder = new LeaseHolder("host:1", "original", 1).encode();
-            for (String path : List.of("/headrace/bookie-leases/bookie/killed", "/ledgers/available/bookie")) {
+            for (String path : List.of("/ledgers/cookies/bookie", "/ledgers/available/bookie")) {
                 ZkUtils.createFullPathOptimistic(
-                        copy.zooKeeper(), path, holder, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+                        copy.zooKeeper(), path, new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             }
-            assertThatThrownBy(copy::acquire).hasMessageContaining("already running");
+            assertThatThrownBy(copy::acquire).hasMessageContaining("upgraded to version 0.4.0 first");
+            assertThat(copy.zooKeeper().exists("/headrace", false)).isNull();
+            assertThat(copy.zooKeeper().exists("/ledgers/available/bookie", false))
+                    .isNotNull();
         }
     }
 

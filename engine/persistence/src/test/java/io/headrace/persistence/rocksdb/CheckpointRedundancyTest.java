@@ -53,7 +53,7 @@ final class CheckpointRedundancyTest {
 
     /** Creates an owner with a separate local directory, so that it must download all files. */
     private TestCheckpointOwner owner(long epoch) {
-        return new TestCheckpointOwner(directory.resolve("local-" + epoch), storage, epoch);
+        return new TestCheckpointOwner(directory.resolve("local-" + epoch), storage, epoch).withSeparateFiles();
     }
 
     private static Checkpoint firstCheckpoint(TestCheckpointOwner owner) {

@@ -45,7 +45,6 @@ final class EmbeddedCheckpointTest {
     private TestCheckpointOwner owner(long epoch) {
         var store = RocksCheckpointStore.withLocalCopies(
                 directory.resolve("local-" + epoch), storage, RocksOptions.DEFAULT);
-        store.setEmbeddingCondition(() -> true);
         return new TestCheckpointOwner(store, epoch);
     }
 
@@ -109,9 +108,9 @@ final class EmbeddedCheckpointTest {
         try (TestCheckpointOwner first = owner(1);
                 TestCheckpointOwner second = owner(2)) {
             first.restore(null);
-            first.store.setEmbeddingCondition(() -> false);
+            first.store.setEmbedding(false);
             Checkpoint older = save(first, 1, 10);
-            first.store.setEmbeddingCondition(() -> true);
+            first.store.setEmbedding(true);
             Checkpoint newer = save(first, 2, 10);
             byte[] bytes = Files.readAllBytes(fileOf(newer));
             bytes[bytes.length - 10] ^= 1;

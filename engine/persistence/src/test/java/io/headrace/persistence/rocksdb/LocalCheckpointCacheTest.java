@@ -34,7 +34,9 @@ final class LocalCheckpointCacheTest {
         files = ChunkStorages.open(directory.resolve("stored").toUri());
         storage = new CrashingChunkStorage(files);
         var first = new TestCheckpointOwner(
-                RocksCheckpointStore.withLocalCopies(directory.resolve("local"), storage, RocksOptions.DEFAULT), 1);
+                        RocksCheckpointStore.withLocalCopies(directory.resolve("local"), storage, RocksOptions.DEFAULT),
+                        1)
+                .withSeparateFiles();
         first.restore(null);
         first.put(0, "a", "1");
         first.write();

@@ -203,7 +203,7 @@ class RocksCheckpointStoreTest {
 
     @Test
     void uploadsEachTableFileOnlyOnce() {
-        try (TestCheckpointOwner first = owner(1)) {
+        try (TestCheckpointOwner first = owner(1).withSeparateFiles()) {
             first.restore(null);
             applyRandomUpdates(first, new Random(1), 1000);
             checkpoint(first, 10);
@@ -218,7 +218,7 @@ class RocksCheckpointStoreTest {
     @Test
     void deletesOtherChunksWhenOneDeletionFails() {
         CrashingChunkStorage chunks = new CrashingChunkStorage(storage);
-        try (TestCheckpointOwner owner = new TestCheckpointOwner(local, chunks, 1)) {
+        try (TestCheckpointOwner owner = new TestCheckpointOwner(local, chunks, 1).withSeparateFiles()) {
             owner.restore(null);
             owner.put(0, "a", "1");
             checkpoint(owner, 10);
@@ -311,13 +311,13 @@ class RocksCheckpointStoreTest {
 
     @Test
     void reportsCorruptFileAndFallsBackToOlderCheckpoint() throws IOException {
-        try (TestCheckpointOwner first = owner(1)) {
+        try (TestCheckpointOwner first = owner(1).withSeparateFiles()) {
             first.restore(null);
             applyRandomUpdates(first, new Random(1), 300);
             checkpoint(first, 10);
         }
         List<Path> older = chunkFiles();
-        try (TestCheckpointOwner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2).withSeparateFiles()) {
             second.restore(published.get(0));
             applyRandomUpdates(second, new Random(2), 300);
             checkpoint(second, 20);
@@ -345,7 +345,7 @@ class RocksCheckpointStoreTest {
             Files.write(file, original);
         }
         assertThat(epoch).as("every file type was corrupted").isGreaterThanOrEqualTo(3 + 9);
-        try (TestCheckpointOwner last = owner(epoch)) {
+        try (TestCheckpointOwner last = owner(epoch).withSeparateFiles()) {
             assertRecovered(last, 20);
         }
     }
@@ -599,7 +599,7 @@ class RocksCheckpointStoreTest {
         crashing.crashAt(last, lastTakesEffect);
         String scenario = "crash at operation " + last + (lastTakesEffect ? ", applied" : ", not applied");
         try (TestCheckpointOwner first = new TestCheckpointOwner(local, crashing, 1)) {
-            first.store.setEmbeddingCondition(() -> embeds);
+            first.store.setEmbedding(embeds);
             first.restore(null);
             for (long frame = 10; frame <= 40; frame += 10) {
                 applyRandomUpdates(first, random, 100);
@@ -647,7 +647,7 @@ class RocksCheckpointStoreTest {
     @Tag("long")
     void keepsManifestSizeIndependentOfNumberOfCheckpoints() {
         int checkpoints = 50;
-        try (TestCheckpointOwner first = owner(1)) {
+        try (TestCheckpointOwner first = owner(1).withSeparateFiles()) {
             first.restore(null);
             for (int frame = 1; frame <= checkpoints; frame++) {
                 first.put(0, "key", "value " + frame);
@@ -658,7 +658,7 @@ class RocksCheckpointStoreTest {
                 .allSatisfy(file ->
                         assertThat(file.toFile().length()).as("%s", file).isLessThan(8 << 10));
         DatabaseDirectoryManager.delete(local);
-        try (TestCheckpointOwner second = owner(2)) {
+        try (TestCheckpointOwner second = owner(2).withSeparateFiles()) {
             assertRecovered(second, checkpoints);
         }
     }

@@ -61,6 +61,12 @@ final class TestCheckpointOwner implements AutoCloseable {
         checkpoints = store.open("p-0", epoch, loop);
     }
 
+    /** Gives even small files their own chunks, as in a large checkpoint. */
+    TestCheckpointOwner withSeparateFiles() {
+        store.setEmbedding(false);
+        return this;
+    }
+
     /** Waits for the result of an asynchronous call, rethrowing any failure. */
     private <T> T await(Consumer<Callback<T>> call) {
         List<T> value = new ArrayList<>();

@@ -347,12 +347,9 @@ final class ChunkJoiner {
                 });
     }
 
-    /** The next owner may adopt the target, so the log must already exclude owners that cannot read it. */
     private List<ChunkLabel> labels(ChunkJoin join, long committedFrame) {
         Segment segment = state.findCached(join.segment());
-        return segment != null && state.chunks().hasLabels() && state.chunks().labelsFrame() <= committedFrame
-                ? SegmentLabelBuilder.forJoin(segment, join, committedFrame)
-                : List.of();
+        return segment != null ? SegmentLabelBuilder.forJoin(segment, join, committedFrame) : List.of();
     }
 
     private void reportAbandoned(StorageException failure) {

@@ -201,9 +201,7 @@ final class ChunkRewriter {
         access.copy(
                 target,
                 slices,
-                state.chunks().hasLabels()
-                        ? SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame)
-                        : List.of(),
+                SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame),
                 (length, turn) -> schedule(later -> onCopied(source, target, Math.toIntExact(length), later), turn),
                 (failure, turn) -> {
                     new TierRecord.ChunkAbandoned(target, access.epoch()).logTo(turn);

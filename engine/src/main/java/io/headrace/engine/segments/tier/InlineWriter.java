@@ -40,7 +40,6 @@ final class InlineWriter {
         InlineLimits limits = tier.inlineLimits();
         return bytes < limits.flushBytes()
                 && state.inline().bytes() + pendingBytes + bytes <= limits.partitionBytes()
-                && state.chunks().hasLabels()
                 && !checkpoints.isOverdue(now)
                 && tier.mayInline().getAsBoolean();
     }

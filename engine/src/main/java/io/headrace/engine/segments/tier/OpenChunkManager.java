@@ -182,8 +182,8 @@ final class OpenChunkManager {
         }
     }
 
-    private List<ChunkLabel> labels(FlushBatch batch, int chunkOffset, boolean isFirst) {
-        return state.chunks().hasLabels() ? List.of(batch.label().build(chunkOffset, isFirst)) : List.of();
+    private static List<ChunkLabel> labels(FlushBatch batch, int chunkOffset, boolean isFirst) {
+        return List.of(batch.label().build(chunkOffset, isFirst));
     }
 
     private void append(FlushPipeline pipeline, OpenChunk chunk, FlushBatch batch) {

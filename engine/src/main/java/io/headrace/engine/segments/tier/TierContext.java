@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param loop the partition's event loop, on which storage responses are delivered
  * @param submitter submits a command to this partition, in a separate turn and without a reply
  * @param budgets the budgets shared by all partitions
- * @param mayEnableLabels whether every node that may own the partition later can read labeled and compressed chunks
- * @param mayInline whether those nodes can read inline data, and the log has space for a second copy of it
+ * @param mayInline whether the log has space for a second copy of inline data
  * @param status receives the current status on the event loop several times per second
  */
 public record TierContext(
@@ -28,7 +27,7 @@ public record TierContext(
         Consumer<SegmentCommand> submitter,
         TierOptions options,
         TierBudgets budgets,
-        BooleanSupplier mayEnableLabels,
+
         InlineLimits inlineLimits,
         BooleanSupplier mayInline,
         Consumer<TierStatus> status) {}

@@ -185,9 +185,6 @@ public final class TieringManager {
         }
         checkpoints.tick(writer, turn);
         if (isOpen()) {
-            if (!state.chunks().hasLabels() && tier.mayEnableLabels().getAsBoolean()) {
-                new TierRecord.LabelsEnabled().logTo(turn);
-            }
             writer.tick(turn);
             garbageCollector.tick(turn);
             joiner.tick(turn);

@@ -50,7 +50,7 @@ public sealed interface StreamCommand {
 
     /**
      * Replaces a scope's settings. Reply: {@link StreamReply.Accepted}. Fails with NOT_FOUND if the scope does not exist,
-     * INVALID_ARGUMENT if the settings are invalid, or FAILED_PRECONDITION during a rolling upgrade.
+     * or INVALID_ARGUMENT if the settings are invalid.
      */
     record ConfigureScope(String scope, ScopeConfiguration configuration) implements StreamCommand {}
 

@@ -88,7 +88,6 @@ final class SimulatedTier {
                         self,
                         options,
                         blocks,
-                        () -> true,
                         inlineLimits,
                         () -> true,
                         latest -> status = latest),

@@ -70,9 +70,6 @@ final class StreamsEnvironment {
     /** Fits at most three idle streams. */
     private final long cacheBytes;
 
-    /** The time from which partitions may move streams to keyed rows, as at the end of a rolling upgrade. */
-    private final long upgradeMicros;
-
     private long connections;
     private int writers;
     private boolean finishing;
@@ -84,7 +81,6 @@ final class StreamsEnvironment {
         this.mutation = mutation;
         this.maxRuns = random.nextInt(4) == 0 ? 1 : 512;
         this.cacheBytes = 1 + 2_000L * random.nextInt(4);
-        this.upgradeMicros = simulation.micros() + (random.nextInt(4) == 0 ? random.nextInt(3_000_000) : 0);
         this.network = new UnreliableNetwork(simulation);
         this.history = new SegmentsHistory(simulation);
         this.streamsHistory = new StreamsHistory(simulation);
@@ -150,7 +146,6 @@ final class StreamsEnvironment {
                 mutation.segmentCalls(this::callSegment),
                 mutation.streamCalls(this::callStream),
                 self);
-        machine.setPagingCondition(() -> simulation.micros() >= upgradeMicros);
         return RowCheckingMachine.wrap(mutation.streams(machine), simulation::violation);
     }
 

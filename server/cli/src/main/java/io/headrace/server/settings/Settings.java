@@ -442,8 +442,8 @@ public final class Settings {
             Duration.ofSeconds(1),
             Duration.ofDays(30),
             Duration.ofMinutes(10),
-            "Cluster only: time without an older node after which an upgraded cluster enables new stored formats, such as"
-                    + " compression. Older nodes can then no longer start. Use the same value on all nodes.");
+            "Cluster only: time without an older node after which an upgraded cluster enables new stored formats and"
+                    + " features. Older nodes can then no longer start. Use the same value on all nodes.");
 
     public static final Setting<Quorums> BOOKIES = new Setting<>(
             "bookies",
