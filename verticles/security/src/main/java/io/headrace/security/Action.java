@@ -2,6 +2,7 @@
 package io.headrace.security;
 
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.record.KeySelection;
 import java.util.List;
 
 /**

@@ -4,6 +4,7 @@ package io.headrace.security;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.StoreToken.Verdict;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.codecs.record.KeySelection;
 import java.util.List;
 
 /**

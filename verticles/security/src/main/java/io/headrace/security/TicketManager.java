@@ -3,6 +3,7 @@ package io.headrace.security;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jwt.JWTClaimsSet;
+import io.headrace.codecs.record.KeySelection;
 import java.text.ParseException;
 import java.time.InstantSource;
 import java.util.Arrays;

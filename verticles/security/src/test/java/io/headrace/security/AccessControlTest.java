@@ -12,6 +12,7 @@ import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.pem.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
-import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Future;

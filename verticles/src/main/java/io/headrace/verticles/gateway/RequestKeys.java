@@ -3,9 +3,9 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.table.TableSelection;
 import io.headrace.client.StreamRecord;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.KeyFilter;
 import io.headrace.security.Authorizer;
-import io.headrace.security.KeySelection;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -2,12 +2,12 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.KeyFilter;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
-import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.security.Quota;

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.name.Slots;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
 import io.headrace.security.AuditTrail;
-import io.headrace.security.KeySelection;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.security.Quota;

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.security;
+package io.headrace.codecs.record;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -44,7 +44,8 @@ public final class KeySelection {
         return copy;
     }
 
-    boolean contains(KeySelection other) {
+    /** Returns whether this selection has all keys of another. */
+    public boolean contains(KeySelection other) {
         if (other.kind == Kind.NONE || equals(other)) {
             return true;
         }
@@ -53,7 +54,7 @@ public final class KeySelection {
     }
 
     /** Like {@link #contains}, for the keys of a table, which pads them with zero bytes. */
-    boolean containsPadded(KeySelection other) {
+    public boolean containsPadded(KeySelection other) {
         if (kind == Kind.NONE || other.kind != Kind.KEY) {
             return contains(other);
         }
@@ -62,11 +63,12 @@ public final class KeySelection {
     }
 
     /** Returns the form that tickets store. */
-    String encode() {
+    public String encode() {
         return kind + ":" + Base64.getEncoder().encodeToString(bytes);
     }
 
-    static KeySelection decode(String text) {
+    /** Reverses {@link #encode}. */
+    public static KeySelection decode(String text) {
         int colon = text.indexOf(':');
         return new KeySelection(
                 Kind.valueOf(text.substring(0, colon)), Base64.getDecoder().decode(text.substring(colon + 1)));
