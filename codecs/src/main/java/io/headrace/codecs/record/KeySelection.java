@@ -4,11 +4,12 @@ package io.headrace.codecs.record;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The record keys or primary table keys that a request uses or a ticket covers. Keys are compared as bytes. Immutable. */
+/** The record keys or primary table keys that a filter passes, a request uses or a ticket covers. Keys are compared as bytes. Immutable. */
 public final class KeySelection {
-    /** All keys, and the events that have none. */
+    /** The empty prefix. As a permission, it also covers the events that have no key. */
     public static final KeySelection ALL = new KeySelection(Kind.PREFIX, new byte[0]);
 
     /** No keys. Describes a request for metadata, or one whose keys are authorized once they have been parsed. */
@@ -38,10 +39,33 @@ public final class KeySelection {
         return new KeySelection(Kind.PREFIX, copy(prefix));
     }
 
+    /** Returns the keys needed to append a record. One without a key requires access to the whole stream. */
+    public static KeySelection toAppend(Optional<ByteBuffer> key) {
+        return key.map(KeySelection::key).orElse(ALL);
+    }
+
     private static byte[] copy(ByteBuffer buffer) {
         byte[] copy = new byte[buffer.remaining()];
         buffer.get(buffer.position(), copy);
         return copy;
+    }
+
+    /** Returns a read-only view of the key or prefix. */
+    public ByteBuffer bytes() {
+        return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    }
+
+    public boolean isPrefix() {
+        return kind == Kind.PREFIX;
+    }
+
+    /** Returns whether a record has a selected key. One without a key never matches, not even the empty prefix. */
+    public boolean matches(Optional<ByteBuffer> key) {
+        if (key.isEmpty() || kind == Kind.NONE) {
+            return false;
+        }
+        int difference = ByteBuffer.wrap(bytes).mismatch(key.get());
+        return difference < 0 || (isPrefix() && difference == bytes.length);
     }
 
     /** Returns whether this selection has all keys of another. */

@@ -20,7 +20,7 @@ public final class TableParameters {
         String key = context.pathParam("key");
         TableSelection selection = TableSelection.parse(
                 JsonBody.of(key == null ? QueryParameters.toJson(context) : JsonObject.of("key", key)));
-        HttpAuthHandler.requireKeys(context, RequestKeys.of(selection));
+        HttpAuthHandler.requireKeys(context, selection.requiredKeys());
         return selection;
     }
 }

@@ -3,8 +3,8 @@ package io.headrace.verticles.gateway;
 
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.record.KeySelection;
+import io.headrace.formats.EventFilter;
 import io.headrace.formats.JsonBody;
-import io.headrace.formats.KeyFilter;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
 import io.headrace.security.Action;
@@ -153,13 +153,16 @@ final class TicketRoutes {
         if (allowed.isEmpty() || !Set.of(READ, WRITE).containsAll(allowed)) {
             throw grant.badField(ALLOW, "must contain read, write or both, got " + allowed);
         }
-        KeyFilter keys = KeyFilter.parse(grant);
+        KeySelection keys = EventFilter.parseKeys(grant);
         if (keys != null && !keys.bytes().hasRemaining()) {
             // Probably a missing user ID, which must not expose every user's keys.
             throw grant.badField(keys.isPrefix() ? "keyPrefix" : "key", "must not be empty; omit it to allow all keys");
         }
         return new TicketGrant(
-                parseTarget(grant), RequestKeys.of(keys), allowed.contains(READ), allowed.contains(WRITE));
+                parseTarget(grant),
+                keys == null ? KeySelection.ALL : keys,
+                allowed.contains(READ),
+                allowed.contains(WRITE));
     }
 
     private static TicketTarget parseTarget(JsonBody grant) {

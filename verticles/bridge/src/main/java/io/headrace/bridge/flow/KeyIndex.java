@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.flow;
 
-import io.headrace.formats.KeyFilter;
+import io.headrace.codecs.record.KeySelection;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,13 +17,13 @@ public final class KeyIndex<T> {
     private final Map<ByteBuffer, Set<T>> byKey = new HashMap<>();
     private final NavigableMap<Integer, Map<ByteBuffer, Set<T>>> byPrefixLength = new TreeMap<>();
 
-    public void add(KeyFilter keys, T subscriber) {
+    public void add(KeySelection keys, T subscriber) {
         tableOf(keys)
                 .computeIfAbsent(keys.bytes(), absent -> new LinkedHashSet<>())
                 .add(subscriber);
     }
 
-    public void remove(KeyFilter keys, T subscriber) {
+    public void remove(KeySelection keys, T subscriber) {
         tableOf(keys).computeIfPresent(keys.bytes(), (bytes, subscribers) -> {
             subscribers.remove(subscriber);
             return subscribers.isEmpty() ? null : subscribers;
@@ -31,7 +31,7 @@ public final class KeyIndex<T> {
         byPrefixLength.remove(keys.bytes().remaining(), Map.of());
     }
 
-    private Map<ByteBuffer, Set<T>> tableOf(KeyFilter keys) {
+    private Map<ByteBuffer, Set<T>> tableOf(KeySelection keys) {
         return keys.isPrefix()
                 ? byPrefixLength.computeIfAbsent(keys.bytes().remaining(), length -> new HashMap<>())
                 : byKey;

@@ -8,7 +8,6 @@ import io.headrace.client.TableKey;
 import io.headrace.client.TablePosition;
 import io.headrace.client.TableVersion;
 import io.headrace.codecs.flow.ByteBudget;
-import io.headrace.formats.KeyFilter;
 import io.reactivex.rxjava3.core.Flowable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -88,7 +87,7 @@ final class TableFeed {
     Attachment attach(TableSelection selection, TablePosition position, Runnable listener) {
         Attachment attachment = new Attachment(selection, position, listener);
         attachments.add(attachment);
-        index.add(KeyFilter.prefix(selection.commonPrefix()), attachment);
+        index.add(selection.commonPrefix(), attachment);
         attachment.checkCoverage();
         return attachment;
     }
@@ -327,7 +326,7 @@ final class TableFeed {
             usedMillis = loop.nowMillis();
             attachments.remove(this);
             awaitingPosition.remove(this);
-            index.remove(KeyFilter.prefix(selection.commonPrefix()), this);
+            index.remove(selection.commonPrefix(), this);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.headrace.bridge.table;
 
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableRange;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import java.nio.ByteBuffer;
@@ -54,10 +55,16 @@ public final class TableSelection {
         return isExact ? TableKeyJson.strip(from) : null;
     }
 
-    /** Returns the bytes that all selected keys start with. */
-    public byte[] commonPrefix() {
+    /** Returns the keys that the caller must be allowed to use: the only key without padding, or the common prefix. */
+    public KeySelection requiredKeys() {
+        byte[] key = key();
+        return key == null ? commonPrefix() : KeySelection.key(ByteBuffer.wrap(key));
+    }
+
+    /** Returns the longest prefix that all selected keys have. */
+    KeySelection commonPrefix() {
         int mismatch = Arrays.mismatch(from, to);
-        return Arrays.copyOf(from, mismatch < 0 ? from.length : mismatch);
+        return KeySelection.prefix(ByteBuffer.wrap(from, 0, mismatch < 0 ? from.length : mismatch));
     }
 
     /**

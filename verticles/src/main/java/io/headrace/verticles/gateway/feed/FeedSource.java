@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
-import io.headrace.formats.KeyFilter;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.StreamCursor;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ interface FeedSource {
     void advance();
 
     /** Allows the source to omit the events of other keys from now on. Every call must pass the same keys. */
-    default void select(KeyFilter keys) {}
+    default void select(KeySelection keys) {}
 
     /**
      * Returns a new cursor before the next event if it is time to account for omitted events, and null otherwise. The source

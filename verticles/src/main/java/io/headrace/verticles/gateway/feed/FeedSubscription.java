@@ -13,8 +13,8 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
 import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventFilter;
-import io.headrace.formats.KeyFilter;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.StreamCursor;
@@ -382,7 +382,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
             environment.yieldThen(this::pump);
         } else if (hasCaughtUp) {
             // Until then, the events of other keys show when the tail is reached.
-            KeyFilter keys = filter.keys();
+            KeySelection keys = filter.keys();
             if (keys != null) {
                 source.select(keys);
             }

@@ -5,8 +5,8 @@ import io.headrace.bridge.flow.KeyIndex;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventFilter;
-import io.headrace.formats.KeyFilter;
 import io.headrace.formats.StreamCursor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -254,7 +254,7 @@ final class TailFeed {
         /** The sequence number of the next event while scanning. */
         private long next = discarded;
 
-        private @Nullable KeyFilter keys;
+        private @Nullable KeySelection keys;
 
         /** The sequence numbers of the unconsumed matches while indexed, and null while scanning. */
         private @Nullable Queue<Long> matches;
@@ -268,7 +268,7 @@ final class TailFeed {
         }
 
         @Override
-        public void select(KeyFilter selected) {
+        public void select(KeySelection selected) {
             if (keyed.add(this)) {
                 keys = selected;
                 refreshedMillis = environment.nowMillis();

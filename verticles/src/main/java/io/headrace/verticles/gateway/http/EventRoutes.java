@@ -14,6 +14,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.HttpErrorMapper;
@@ -31,7 +32,6 @@ import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.QueryParameters;
-import io.headrace.verticles.gateway.RequestKeys;
 import io.headrace.verticles.gateway.http.NdjsonPublisher.BatchTarget;
 import io.headrace.verticles.gateway.http.NdjsonPublisher.RecordParser;
 import io.headrace.verticles.gateway.read.GatewayReader;
@@ -247,7 +247,7 @@ public final class EventRoutes {
         return input -> {
             StreamRecord<byte[]> record = parser.parse(input);
             if (checksKeys) {
-                HttpAuthHandler.requireKeys(context, RequestKeys.of(record));
+                HttpAuthHandler.requireKeys(context, KeySelection.toAppend(record.keyBytes()));
             }
             ReservedHeaders.authorize(record, requireUpdate);
             return record;
@@ -304,7 +304,7 @@ public final class EventRoutes {
         fields.put(ReadRequest.FROM, from)
                 .put(ReadRequest.CAUGHT_UP, selects(context, ReadRequest.CAUGHT_UP, "true", "false"));
         ReadRequest request = ReadRequest.parse(stream(context), JsonBody.of(fields), from);
-        HttpAuthHandler.requireKeys(context, RequestKeys.of(request.filter().keys()));
+        HttpAuthHandler.requireKeys(context, request.filter().requiredKeys());
         return request;
     }
 

@@ -10,8 +10,8 @@ import io.headrace.client.ProtocolException;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventJson;
-import io.headrace.formats.KeyFilter;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -39,10 +39,10 @@ final class EventBoundaryVerifier {
     private final Administration admin;
     private final EventReader<byte[]> reader;
     private final StreamName stream;
-    private final KeyFilter keys;
+    private final KeySelection keys;
     private final Set<Long> unverified = new HashSet<>();
 
-    EventBoundaryVerifier(Administration admin, EventReader<byte[]> reader, StreamCut start, KeyFilter keys) {
+    EventBoundaryVerifier(Administration admin, EventReader<byte[]> reader, StreamCut start, KeySelection keys) {
         this.admin = admin;
         this.reader = reader;
         this.stream = start.stream();
@@ -94,7 +94,8 @@ final class EventBoundaryVerifier {
     /** An event without metadata is either too large to inspect, or may be part of a value that its length would reveal. */
     private boolean mayRevealOtherEvents(Event<byte[]> event) {
         return event.timestamp().isEmpty()
-                || (keys.matches(event) && contentOf(event).anyMatch(EventBoundaryVerifier::mayContainHeader));
+                || (keys.matches(event.keyBytes())
+                        && contentOf(event).anyMatch(EventBoundaryVerifier::mayContainHeader));
     }
 
     private static Stream<ByteBuffer> contentOf(Event<byte[]> event) {

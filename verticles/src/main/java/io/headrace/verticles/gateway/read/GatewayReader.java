@@ -21,8 +21,8 @@ import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventFilter;
-import io.headrace.formats.KeyFilter;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.ReadRequest;
@@ -201,7 +201,7 @@ public final class GatewayReader implements FeedEnvironment {
     }
 
     private EventReader<byte[]> reader(StreamName stream, ReadFrom from, EventFilter filter) {
-        KeyFilter keys = filter.keys();
+        KeySelection keys = filter.keys();
         return keys == null || keys.isPrefix()
                 ? reader(stream, from)
                 : reader(stream, from).inSegmentsOf(keys.bytes());
@@ -238,7 +238,7 @@ public final class GatewayReader implements FeedEnvironment {
             StreamName stream, ReadFrom from, @Nullable StreamCut until, EventFilter filter, int bufferBytes) {
         EventReader<byte[]> unbounded = reader(stream, from, filter).with(EventFlow.readerOptions(bufferBytes));
         EventReader<byte[]> reader = until == null ? unbounded : unbounded.until(until);
-        KeyFilter keys = filter.keys();
+        KeySelection keys = filter.keys();
         StreamCut start = ReadPositionFormat.cutOf(stream, from);
         return keys == null || start == null
                 ? reader.events()

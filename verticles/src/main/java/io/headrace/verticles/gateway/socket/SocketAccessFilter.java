@@ -19,7 +19,6 @@ import io.headrace.security.Authorizer;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.HttpAuthHandler;
-import io.headrace.verticles.gateway.RequestKeys;
 import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -128,7 +127,7 @@ public final class SocketAccessFilter {
                 () -> auth.require(origin, principal, request, on(Operation.WRITE_STREAM, message.stream()));
         for (StreamRecord<byte[]> event : message.isBatch() ? message.records() : List.of(message.record())) {
             if (Authorizer.dependsOnKeys(principal)) {
-                auth.require(origin, principal, request, append.withKeys(RequestKeys.of(event)));
+                auth.require(origin, principal, request, append.withKeys(KeySelection.toAppend(event.keyBytes())));
             }
             ReservedHeaders.authorize(event, requireUpdate);
         }
@@ -148,13 +147,13 @@ public final class SocketAccessFilter {
             case BEGIN, RESUME -> List.of(on(Operation.WRITE_STREAM, message.stream()));
             case SUBSCRIBE ->
                 List.of(on(Operation.READ_STREAM, message.stream())
-                        .withKeys(RequestKeys.of(message.readRequest().filter().keys())));
+                        .withKeys(message.readRequest().filter().requiredKeys()));
             case STATUS -> List.of(on(Operation.READ_STREAM, message.stream()));
             case AUTHENTICATE -> List.of(Operation.CONNECT.onServer());
             case WATCH ->
                 List.of(Operation.READ_TABLE
                         .on(message.table().scope(), message.table().name())
-                        .withKeys(RequestKeys.of(message.tableSelection())));
+                        .withKeys(message.tableSelection().requiredKeys()));
             case JOIN -> joinActions(message);
             case PERMIT, UNSUBSCRIBE, COMMIT, ABORT, ACK, NACK, RELEASE, EXTEND, PING -> FOLLOW_UP;
         };
