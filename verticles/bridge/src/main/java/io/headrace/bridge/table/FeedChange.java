@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.table;
 
+import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.client.TableChange;
 import io.headrace.client.TableKey;
 import io.headrace.client.TableVersion;
@@ -10,14 +11,14 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** A put or removal with its JSON encoding, which is computed at most once however many watches need it. */
-final class FeedChange {
+final class FeedChange implements FeedBuffer.Entry {
     /** The approximate size of the objects that represent one change. */
     private static final int OVERHEAD_BYTES = 320;
 
     final byte[] primary;
     final TableVersion version;
-    final long memoryBytes;
-    final long receivedMillis;
+    private final long memoryBytes;
+    private final long receivedMillis;
 
     private final TableKey key;
     private final byte @Nullable [] value;
@@ -39,6 +40,16 @@ final class FeedChange {
         this.memoryBytes =
                 bytesOf(change) + 3L * (primary.length + key.secondary().remaining());
         this.receivedMillis = receivedMillis;
+    }
+
+    @Override
+    public long receivedMillis() {
+        return receivedMillis;
+    }
+
+    @Override
+    public long memoryBytes() {
+        return memoryBytes;
     }
 
     /** Estimates the memory for a change and its encoding, without the key. */

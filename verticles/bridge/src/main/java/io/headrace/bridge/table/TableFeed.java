@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.table;
 
+import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.bridge.flow.KeyIndex;
 import io.headrace.client.TableChange;
@@ -12,7 +13,6 @@ import io.reactivex.rxjava3.core.Flowable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,23 +20,11 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads all changes of one table into a buffer, and offers them to the matching watches in rounds. The pause after a round
- * is as long as the round, so batches grow with the number of watches, and a few watches see no delay.
- */
+/** Reads all changes of one table into a {@link FeedBuffer}, and offers them to the matching watches. */
 final class TableFeed {
-    private static final long BUFFER_BYTES = 4 << 20;
-    private static final long RETENTION_MILLIS = 10_000;
-    private static final long MAX_PAUSE_MILLIS = 50;
-
-    /** A round yields to other connections after this time. */
-    private static final long SLICE_MILLIS = 2;
-
     private final FeedLoop loop;
-    private final ByteBudget budget;
-    private final LongSupplier fairShare;
     private final ChangeQueue reader;
-    private final List<FeedChange> changes = new ArrayList<>();
+    private final FeedBuffer<FeedChange> changes;
     private final Set<Attachment> attachments = new LinkedHashSet<>();
     /** Has each range under the common prefix of its bounds, which at most 256 disjoint ranges can share. */
     private final KeyIndex<Attachment> index = new KeyIndex<>();
@@ -53,12 +41,7 @@ final class TableFeed {
     private @Nullable TablePosition start;
     private @Nullable Mark latest;
 
-    /** The number of changes before the first buffered one. */
-    private long discarded;
-
-    private long bytes;
     private long usedMillis;
-    private boolean isInRound;
     private @Nullable Throwable failure;
 
     /** A position, its text, and the number of changes before it. */
@@ -72,10 +55,9 @@ final class TableFeed {
     TableFeed(
             FeedLoop loop, Flowable<TableChange<TableKey, byte[]>> source, ByteBudget budget, LongSupplier fairShare) {
         this.loop = loop;
-        this.budget = budget;
-        this.fairShare = fairShare;
         this.usedMillis = loop.nowMillis();
         this.reader = new ChangeQueue(loop, this::startRound);
+        this.changes = new FeedBuffer<>(loop, budget, fairShare, reader::isFull, this::onDiscard);
         source.subscribe(reader);
     }
 
@@ -92,17 +74,11 @@ final class TableFeed {
         return attachment;
     }
 
-    private long end() {
-        return discarded + changes.size();
-    }
-
     private void startRound() {
-        if (isInRound || isClosed()) {
+        if (isClosed() || !changes.tryStartRound()) {
             return;
         }
-        isInRound = true;
-        discard();
-        if (receive() && (latest == null || latest.changes < end())) {
+        if (receive() && (latest == null || latest.changes < changes.end())) {
             // The position usually follows at once, and would otherwise cost each watch a second message.
             loop.schedule(1, () -> {
                 receive();
@@ -139,10 +115,8 @@ final class TableFeed {
     }
 
     private void add(FeedChange change) {
-        long number = end();
+        long number = changes.end();
         changes.add(change);
-        bytes += change.memoryBytes;
-        budget.reserve(change.memoryBytes);
         for (Attachment attachment : index.find(ByteBuffer.wrap(change.primary))) {
             if (attachment.selection.contains(change.primary)) {
                 attachment.onMatch(number);
@@ -151,7 +125,7 @@ final class TableFeed {
     }
 
     private void onPosition(TablePosition position) {
-        latest = new Mark(position, position.toString(), end());
+        latest = new Mark(position, position.toString(), changes.end());
         if (start == null) {
             start = position;
             attachments.forEach(Attachment::checkCoverage);
@@ -164,30 +138,10 @@ final class TableFeed {
     private void offerDue() {
         List<Attachment> round = due;
         due = new ArrayList<>();
-        offer(round.iterator(), 0);
-    }
-
-    private void offer(Iterator<Attachment> remaining, long spentMillis) {
-        long sliceStart = loop.nowMillis();
-        long elapsed = 0;
-        while (remaining.hasNext() && elapsed < SLICE_MILLIS) {
-            Attachment attachment = remaining.next();
-            attachment.isDue = false;
-            attachment.listener.run();
-            elapsed = loop.nowMillis() - sliceStart;
-        }
-        long total = spentMillis + elapsed;
-        if (remaining.hasNext()) {
-            loop.yieldThen(() -> offer(remaining, total));
-        } else if (total >= SLICE_MILLIS && !reader.isFull()) {
-            loop.schedule(Math.min(total, MAX_PAUSE_MILLIS), this::endRound);
-        } else {
-            loop.yieldThen(this::endRound);
-        }
+        changes.offer(round, Attachment::wake, this::endRound);
     }
 
     private void endRound() {
-        isInRound = false;
         if (reader.peek() != null || reader.isExhausted()) {
             startRound();
         }
@@ -195,40 +149,22 @@ final class TableFeed {
 
     /** Discards old changes. Returns how long the feed has been without watches, in milliseconds. */
     long tick() {
-        if (!isInRound) {
-            discard();
-        }
+        changes.trim();
         return attachments.isEmpty() ? loop.nowMillis() - usedMillis : 0;
     }
 
-    /** Discards the changes that exceed the retention time or a memory limit. */
-    private void discard() {
-        long oldest = loop.nowMillis() - RETENTION_MILLIS;
-        int count = 0;
-        while (count < changes.size()
-                && (bytes > BUFFER_BYTES
-                        || (budget.isFull() && bytes > fairShare.getAsLong())
-                        || changes.get(count).receivedMillis < oldest)) {
-            FeedChange change = changes.get(count++);
-            bytes -= change.memoryBytes;
-            budget.release(change.memoryBytes);
+    private void onDiscard(List<FeedChange> oldest) {
+        for (FeedChange change : oldest) {
             discardedVersions.merge(
                     change.version.segmentId(),
                     change.version,
                     (one, other) -> one.offset() > other.offset() ? one : other);
         }
-        if (count > 0) {
-            changes.subList(0, count).clear();
-            discarded += count;
-        }
     }
 
     void close() {
         reader.dispose();
-        budget.release(bytes);
-        bytes = 0;
-        discarded = end();
-        changes.clear();
+        changes.close();
         attachments.forEach(Attachment::markDue);
     }
 
@@ -239,8 +175,8 @@ final class TableFeed {
         private final Runnable listener;
 
         // Only the changes from next up to, but excluding, limit can be selected and unsent.
-        private long next = discarded;
-        private long limit = end();
+        private long next = changes.start();
+        private long limit = changes.end();
 
         /** The number of changes up to the last one that was sent, or 0 if a position has been sent since. */
         private long unconfirmed;
@@ -278,9 +214,14 @@ final class TableFeed {
             }
         }
 
+        private void wake() {
+            isDue = false;
+            listener.run();
+        }
+
         /** Returns whether the feed cannot supply all further changes. */
         boolean isLost() {
-            return isClosed() || (start != null && !isCovered) || (next < limit && next < discarded);
+            return isClosed() || (start != null && !isCovered) || (next < limit && next < changes.start());
         }
 
         /** Returns why the feed has failed, or null if the watch can continue with its own reader. */
@@ -294,7 +235,7 @@ final class TableFeed {
         @Nullable
         FeedChange peek() {
             for (; isCovered && next < limit; next++) {
-                FeedChange change = changes.get((int) (next - discarded));
+                FeedChange change = changes.get(next);
                 if (selection.contains(change.primary) && !from.includes(change.version)) {
                     return change;
                 }

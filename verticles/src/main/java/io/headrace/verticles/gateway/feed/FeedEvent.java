@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.client.Event;
 import io.headrace.formats.EventEncoding;
 import io.headrace.formats.EventJson;
@@ -11,7 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** An event with its encodings and position, each computed at most once however many subscribers need it. */
-public final class FeedEvent {
+public final class FeedEvent implements FeedBuffer.Entry {
     /** The approximate size of the objects that represent one event. */
     private static final int OVERHEAD_BYTES = 320;
 
@@ -66,8 +67,14 @@ public final class FeedEvent {
         return !event.hasValue() && !event.isTombstone();
     }
 
+    @Override
+    public long receivedMillis() {
+        return receivedMillis;
+    }
+
     /** Estimates the memory for the event and one encoding. */
-    long memoryBytes() {
+    @Override
+    public long memoryBytes() {
         return OVERHEAD_BYTES
                 + (isLarge()
                         ? 0

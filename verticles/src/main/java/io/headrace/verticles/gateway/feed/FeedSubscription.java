@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.PeerSubscription;
@@ -230,7 +231,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
             state = State.READING_AHEAD;
         } else if (position.isKnown() && position.cursor().hasSameSegments(end)) {
             long distance = distanceTo(end);
-            if (distance <= TailFeed.BUFFER_BYTES) {
+            if (distance <= FeedBuffer.MAX_BYTES) {
                 hub.ensureFeed(stream, end);
             }
             if (tryAttach()) {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.bridge.flow.KeyIndex;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
@@ -10,7 +11,6 @@ import io.headrace.formats.EventFilter;
 import io.headrace.formats.StreamCursor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
@@ -19,36 +19,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the tail of one stream into a buffer, and offers new events to the attached subscriptions in rounds. Events that
- * arrive during a round, or in the pause after it, form the next batch. The pause is as long as the round, so batches grow
- * with the number of subscribers, and a few subscribers see no delay.
+ * Reads the tail of one stream into a {@link FeedBuffer}, and offers new events to the attached subscriptions.
  *
  * <p>An attachment either scans the buffer in every round, or is indexed by its keys. An indexed one takes part in a round
  * only if an event may match, or if its position is due to be refreshed.
  */
 final class TailFeed {
-    static final long BUFFER_BYTES = 4 << 20;
     static final long ROUND_BYTES = 256 << 10;
     private static final long MIN_ROUND_BYTES = 32 << 10;
-
-    /** Long enough for a subscriber to reconnect without needing its own reader. */
-    static final long RETENTION_MILLIS = 10_000;
-
-    private static final long MAX_PAUSE_MILLIS = 50;
-
-    /** A round yields to other connections after this time. */
-    private static final long SLICE_MILLIS = 2;
 
     /** An indexed attachment with more unconsumed matches scans instead, which needs no memory. */
     static final int MAX_MATCHES = 32;
 
     private final FeedEnvironment environment;
     private final StreamName stream;
-    private final ByteBudget budget;
-    private final LongSupplier fairShare;
     private final int roundBytes;
     private final FeedReader reader;
-    private final List<FeedEvent> events = new ArrayList<>();
+    private final FeedBuffer<FeedEvent> events;
     private final Set<Attachment> scanning = new LinkedHashSet<>();
     private final KeyIndex<Attachment> keyIndex = new KeyIndex<>();
 
@@ -64,12 +51,7 @@ final class TailFeed {
     /** The position before the first buffered event. */
     private StreamCursor start;
 
-    /** The number of events before the first buffered one. */
-    private long discarded;
-
-    private long bytes;
     private long usedMillis;
-    private boolean isInRound;
 
     /**
      * @param budget shared by the buffers of all feeds
@@ -81,16 +63,15 @@ final class TailFeed {
             StreamCursor tail,
             ByteBudget budget,
             LongSupplier fairShare) {
-        this.fairShare = fairShare;
         this.environment = environment;
         this.stream = stream;
-        this.budget = budget;
         this.start = tail.copy();
         this.end = tail.copy();
         this.usedMillis = environment.nowMillis();
         // The read-ahead and the queue each hold another round, outside the budget.
         this.roundBytes = (int) Math.max(MIN_ROUND_BYTES, Math.min(ROUND_BYTES, fairShare.getAsLong() / 4));
         this.reader = new FeedReader(environment, roundBytes, this::startRound);
+        this.events = new FeedBuffer<>(environment, budget, fairShare, reader::isFull, this::onDiscard);
         environment
                 .read(stream, ReadFrom.cut(tail.toCut()), null, EventFilter.NONE, roundBytes / 2)
                 .subscribe(reader);
@@ -117,10 +98,9 @@ final class TailFeed {
     }
 
     private void startRound() {
-        if (isInRound || reader.isDisposed()) {
+        if (reader.isDisposed() || !events.tryStartRound()) {
             return;
         }
-        discard();
         long added = 0;
         for (FeedEvent event = reader.peek(); event != null && added < roundBytes; event = reader.peek()) {
             route(event);
@@ -128,9 +108,6 @@ final class TailFeed {
             added += event.memoryBytes();
             reader.advance();
         }
-        bytes += added;
-        budget.reserve(added);
-        isInRound = true;
         boolean isLast = isTerminated();
         if (isLast) {
             keyed.forEach(Attachment::requestRefresh);
@@ -141,12 +118,7 @@ final class TailFeed {
             // Clearing takes as long as the set has ever been large.
             woken = new LinkedHashSet<>();
         }
-        offer(round.iterator(), 0, isLast);
-    }
-
-    /** Returns the number of events that this feed has read, which is the sequence number of the next one. */
-    private long eventCount() {
-        return discarded + events.size();
+        events.offer(round, attachment -> attachment.listener.run(), () -> endRound(isLast));
     }
 
     /** Queues the next event for the indexed attachments that may want it. The key of a large event is unknown. */
@@ -158,25 +130,7 @@ final class TailFeed {
         }
     }
 
-    private void offer(Iterator<Attachment> remaining, long spentMillis, boolean isLast) {
-        long sliceStart = environment.nowMillis();
-        long elapsed = 0;
-        while (remaining.hasNext() && elapsed < SLICE_MILLIS) {
-            remaining.next().listener.run();
-            elapsed = environment.nowMillis() - sliceStart;
-        }
-        long total = spentMillis + elapsed;
-        if (remaining.hasNext()) {
-            environment.yieldThen(() -> offer(remaining, total, isLast));
-        } else if (total >= SLICE_MILLIS && !reader.isFull()) {
-            environment.schedule(Math.min(total, MAX_PAUSE_MILLIS), () -> endRound(isLast));
-        } else {
-            environment.yieldThen(() -> endRound(isLast));
-        }
-    }
-
     private void endRound(boolean wasLast) {
-        isInRound = false;
         if (!wasLast && (reader.peek() != null || !woken.isEmpty() || isTerminated())) {
             startRound();
         }
@@ -184,9 +138,7 @@ final class TailFeed {
 
     /** Discards old events. Returns how long the feed has been without subscriptions, in milliseconds. */
     long tick() {
-        if (!isInRound) {
-            discard();
-        }
+        events.trim();
         refreshPositions();
         if (!scanning.isEmpty() || !keyed.isEmpty()) {
             usedMillis = environment.nowMillis();
@@ -203,7 +155,7 @@ final class TailFeed {
             attachment.refreshedMillis = now;
             keyed.remove(attachment);
             keyed.add(attachment);
-            if (attachment.refreshedSequence < eventCount()) {
+            if (attachment.refreshedSequence < events.end()) {
                 attachment.requestRefresh();
             }
         }
@@ -212,17 +164,8 @@ final class TailFeed {
         }
     }
 
-    /** Discards the events that exceed the retention time or a memory limit. */
-    private void discard() {
-        long oldest = environment.nowMillis() - RETENTION_MILLIS;
-        int count = 0;
-        while (count < events.size()
-                && (bytes > BUFFER_BYTES
-                        || (budget.isFull() && bytes > fairShare.getAsLong())
-                        || events.get(count).receivedMillis < oldest)) {
-            FeedEvent event = events.get(count++);
-            bytes -= event.memoryBytes();
-            budget.release(event.memoryBytes());
+    private void onDiscard(List<FeedEvent> oldest) {
+        for (FeedEvent event : oldest) {
             int index = start.indexOf(event.segment());
             if (index < 0) {
                 start = event.copyPosition();
@@ -230,29 +173,21 @@ final class TailFeed {
                 start.setOffsetAt(index, event.endOffset());
             }
         }
-        if (count > 0) {
-            if (count == events.size()) {
-                end = events.get(count - 1).copyPosition();
-            }
-
-            events.subList(0, count).clear();
-            discarded += count;
+        if (oldest.size() == events.size()) {
+            end = oldest.get(oldest.size() - 1).copyPosition();
         }
     }
 
     void close() {
         reader.close();
-        budget.release(bytes);
-        bytes = 0;
-        discarded += events.size();
-        events.clear();
+        events.close();
     }
 
     /** One subscription's place in the buffer. */
     private final class Attachment implements FeedSource {
         private final Runnable listener;
         /** The sequence number of the next event while scanning. */
-        private long next = discarded;
+        private long next = events.start();
 
         private @Nullable KeySelection keys;
 
@@ -273,7 +208,7 @@ final class TailFeed {
                 keys = selected;
                 refreshedMillis = environment.nowMillis();
             }
-            if (matches == null && next == eventCount()) {
+            if (matches == null && next == events.end()) {
                 matches = new ArrayDeque<>();
                 scanning.remove(this);
                 keyIndex.add(selected, this);
@@ -285,7 +220,7 @@ final class TailFeed {
                 return;
             }
             if (matches.size() < MAX_MATCHES) {
-                matches.add(eventCount());
+                matches.add(events.end());
                 woken.add(this);
             } else {
                 leaveIndex();
@@ -318,20 +253,22 @@ final class TailFeed {
             if (event != null) {
                 return event.copyPositionBefore();
             }
-            return events.isEmpty() ? end.copy() : events.get(events.size() - 1).copyPosition();
+            return events.size() == 0
+                    ? end.copy()
+                    : events.get(events.end() - 1).copyPosition();
         }
 
         private long nextSequence() {
             if (matches == null) {
                 return next;
             }
-            return matches.isEmpty() ? eventCount() : matches.element();
+            return matches.isEmpty() ? events.end() : matches.element();
         }
 
         @Override
         public @Nullable FeedEvent peek() {
-            long index = nextSequence() - discarded;
-            return index >= 0 && index < events.size() ? events.get((int) index) : null;
+            long sequence = nextSequence();
+            return sequence >= events.start() && sequence < events.end() ? events.get(sequence) : null;
         }
 
         @Override
@@ -345,7 +282,7 @@ final class TailFeed {
 
         @Override
         public Status status() {
-            if (nextSequence() < discarded) {
+            if (nextSequence() < events.start()) {
                 return Status.OVERRUN;
             }
             return peek() == null ? reader.status() : Status.OPEN;
