@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import io.headrace.persistence.bookkeeper.patch.BookieDisconnector;
 import java.io.IOException;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;

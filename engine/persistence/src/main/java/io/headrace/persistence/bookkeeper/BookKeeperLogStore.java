@@ -7,6 +7,8 @@ import io.headrace.engine.log.LogException;
 import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
+import io.headrace.persistence.bookkeeper.patch.AddressLookupDriver;
+import io.headrace.persistence.bookkeeper.patch.BookieIdentityCheck;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.platform.TcpKeepAlive;
 import io.headrace.tiering.compression.CompressionPolicy;

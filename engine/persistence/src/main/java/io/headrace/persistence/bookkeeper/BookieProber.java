@@ -2,6 +2,8 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.persistence.bookkeeper.BookieStatus.State;
+import io.headrace.persistence.bookkeeper.patch.BookieDisconnector;
+import io.headrace.persistence.bookkeeper.patch.BookieWriteInterceptor;
 import io.headrace.platform.DaemonThreads;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -54,7 +56,7 @@ public final class BookieProber {
     }
 
     void start() {
-        BookieWriteInterceptor.install(client, this);
+        BookieWriteInterceptor.install(client, this::isQuarantined, this::onWriteCompleted);
         var unusedWatch = client.getMetadataClientDriver()
                 .getRegistrationClient()
                 .watchReadOnlyBookies(bookies -> readOnly = Set.copyOf(bookies.getValue()));

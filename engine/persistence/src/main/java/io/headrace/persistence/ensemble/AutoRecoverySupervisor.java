@@ -3,10 +3,10 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
-import io.headrace.persistence.bookkeeper.BookieDisconnector;
 import io.headrace.persistence.bookkeeper.BookiePlacementPolicy;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.patch.BookieDisconnector;
 import io.headrace.platform.DaemonThreads;
 import java.util.Map;
 import java.util.concurrent.Executors;

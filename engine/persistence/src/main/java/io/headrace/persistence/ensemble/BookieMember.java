@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import io.headrace.persistence.bookkeeper.AddRequestDecoder;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
-import io.headrace.persistence.bookkeeper.BookieIdentityCheck;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.patch.AddRequestDecoder;
+import io.headrace.persistence.bookkeeper.patch.BookieIdentityCheck;
 import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;

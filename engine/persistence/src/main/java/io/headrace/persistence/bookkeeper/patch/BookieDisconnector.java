@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.bookkeeper;
+package io.headrace.persistence.bookkeeper.patch;
 
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +50,7 @@ public final class BookieDisconnector {
     }
 
     /** Fails the requests in flight and blocks until the connection is closed. The next request resolves the address again. */
-    static void disconnect(BookieClient connections, BookieId bookie) {
+    public static void disconnect(BookieClient connections, BookieId bookie) {
         var pool = ((BookieClientImpl) connections).lookupClient(bookie);
         if (pool != null) {
             pool.disconnect(false);

@@ -1,10 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.bookkeeper;
+package io.headrace.persistence.bookkeeper.patch;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.common.util.OrderedExecutor;
@@ -15,12 +17,12 @@ import org.apache.commons.lang3.reflect.FieldUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the outcome of each write to the {@link BookieProber}, and fails writes to quarantined bookies immediately.
+ * Reports the outcome of each write, and fails writes to quarantined bookies immediately.
  * BookKeeper then replaces the bookie in that ledger, also during recovery, instead of waiting for a timeout per ledger.
  *
  * <p>BookKeeper has no hook for its bookie client, so the field is replaced by reflection. Thread-safe.
  */
-final class BookieWriteInterceptor implements InvocationHandler {
+public final class BookieWriteInterceptor implements InvocationHandler {
     // The parameter positions of BookieClient.addEntry.
     private static final int BOOKIE = 0;
     private static final int LEDGER = 1;
@@ -30,20 +32,24 @@ final class BookieWriteInterceptor implements InvocationHandler {
 
     private final BookieClient target;
     private final OrderedExecutor callbacks;
-    private final BookieProber prober;
+    private final Predicate<BookieId> isQuarantined;
+    private final ObjIntConsumer<BookieId> onCompleted;
 
-    private BookieWriteInterceptor(BookKeeper client, BookieProber prober) {
+    private BookieWriteInterceptor(
+            BookKeeper client, Predicate<BookieId> isQuarantined, ObjIntConsumer<BookieId> onCompleted) {
         this.target = client.getClientCtx().getBookieClient();
         this.callbacks = client.getMainWorkerPool();
-        this.prober = prober;
+        this.isQuarantined = isQuarantined;
+        this.onCompleted = onCompleted;
     }
 
-    /** Must be called before the client opens a ledger. */
-    static void install(BookKeeper client, BookieProber prober) {
+    /** Must be called before the client opens a ledger. {@code onCompleted} receives BookKeeper's result code. */
+    public static void install(
+            BookKeeper client, Predicate<BookieId> isQuarantined, ObjIntConsumer<BookieId> onCompleted) {
         Object proxy = Proxy.newProxyInstance(
                 BookieClient.class.getClassLoader(),
                 new Class<?>[] {BookieClient.class},
-                new BookieWriteInterceptor(client, prober));
+                new BookieWriteInterceptor(client, isQuarantined, onCompleted));
         try {
             FieldUtils.writeField(client, "bookieClient", proxy, true);
         } catch (IllegalAccessException e) {
@@ -56,7 +62,7 @@ final class BookieWriteInterceptor implements InvocationHandler {
         if (method.getName().equals("addEntry")) {
             BookieId bookie = (BookieId) arguments[BOOKIE];
             WriteCallback callback = (WriteCallback) arguments[CALLBACK];
-            if (prober.isQuarantined(bookie)) {
+            if (isQuarantined.test(bookie)) {
                 long ledger = (long) arguments[LEDGER];
                 callbacks.executeOrdered(
                         ledger,
@@ -69,7 +75,7 @@ final class BookieWriteInterceptor implements InvocationHandler {
                 return null;
             }
             arguments[CALLBACK] = (WriteCallback) (code, ledger, entry, address, context) -> {
-                prober.onWriteCompleted(bookie, code);
+                onCompleted.accept(bookie, code);
                 callback.writeComplete(code, ledger, entry, address, context);
             };
         }

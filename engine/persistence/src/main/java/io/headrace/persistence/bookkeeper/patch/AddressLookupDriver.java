@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.bookkeeper;
+package io.headrace.persistence.bookkeeper.patch;
 
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +31,7 @@ public final class AddressLookupDriver extends ZKMetadataClientDriver {
     private @Nullable RegistrationClient registrations;
 
     /** Registers this driver for all BookKeeper clients subsequently created in this process. */
-    static void register() {
+    public static void register() {
         MetadataDrivers.registerClientDriver(SCHEME, AddressLookupDriver.class, true);
     }
 
