@@ -8,7 +8,7 @@ import io.headrace.engine.log.LogStore;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.engine.partition.Loop;
 import io.headrace.persistence.bookkeeper.patch.AddressLookupDriver;
-import io.headrace.persistence.bookkeeper.patch.BookieIdentityCheck;
+import io.headrace.persistence.bookkeeper.patch.BookieConnectionHooks;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.platform.TcpKeepAlive;
 import io.headrace.tiering.compression.CompressionPolicy;
@@ -325,7 +325,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setTcpUserTimeoutMillis((int) options.appendMillis());
         conf.setTcpKeepIdle(TcpKeepAlive.IDLE_SECONDS);
         conf.setTcpKeepIntvl(TcpKeepAlive.INTERVAL_SECONDS);
-        conf.setClientAuthProviderFactoryClass(BookieIdentityCheck.class.getName());
+        BookieConnectionHooks.install(conf);
         BookieRackMapping.configure(conf, options.bookieRacks());
         // Otherwise many reads would try a lost or slow bookie first.
         conf.setReorderReadSequenceEnabled(true);

@@ -19,8 +19,7 @@
  * entries as opaque bytes. All limits and the rollover size count uncompressed bytes.
  *
  * <p><b>Protocol.</b> Clients use version 3 of BookKeeper's protocol. Version 2 copies less, but lacks features that
- * nodes rely on, such as probes. {@code AddRequestEncoder} and
- * {@code AddRequestDecoder} remove the copies from version 3 instead.
+ * nodes rely on, such as probes. The {@code patch} package removes the copies from version 3 instead.
  *
  * <p><b>Reading.</b> Frames evicted from the partition's memory are read back in batches of 1 MiB, or 5 MiB when they
  * are moved to long-term storage.

@@ -6,6 +6,7 @@ import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookiePlacementPolicy;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.patch.BookKeeperInternals;
 import io.headrace.persistence.bookkeeper.patch.BookieDisconnector;
 import io.headrace.platform.DaemonThreads;
 import java.util.Map;
@@ -18,7 +19,6 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.replication.AutoRecoveryMain;
-import org.apache.commons.lang3.reflect.FieldUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,8 +90,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
         }
         AtomicBoolean terminated = new AtomicBoolean();
         AutoRecoveryMain recovery = new AutoRecoveryMain(conf);
-        // AutoRecovery creates its own client and does not expose it.
-        BookKeeper client = (BookKeeper) FieldUtils.readField(recovery, "bkc", true);
+        BookKeeper client = BookKeeperInternals.clientOf(recovery);
         BookieDisconnector.install(client);
         BookiePlacementPolicy.enableInPlaceRepair(client);
         recovery.setExceptionHandler((thread, cause) -> terminated.set(true));

@@ -5,8 +5,7 @@ import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
-import io.headrace.persistence.bookkeeper.patch.AddRequestDecoder;
-import io.headrace.persistence.bookkeeper.patch.BookieIdentityCheck;
+import io.headrace.persistence.bookkeeper.patch.BookieConnectionHooks;
 import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
@@ -194,7 +193,7 @@ public final class BookieMember implements AutoCloseable {
         BookieServer bookie = server.getBookieService().getServer();
         DiskProbe disk = DiskProbe.start(options.directory());
         shutdownActions.push(disk::close);
-        BookieIdentityCheck.install(bookie, requests -> initializeConnection(requests, lease, disk));
+        BookieConnectionHooks.install(bookie, requests -> initializeConnection(requests, lease, disk));
         reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk);
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         shutdownActions.push(() -> integrity.stop(() -> {
@@ -215,7 +214,6 @@ public final class BookieMember implements AutoCloseable {
         requests.pipeline()
                 .addBefore(requests.name(), null, new ResponseGate(lease))
                 .addBefore(requests.name(), null, new ProbeResponseDelayer(disk));
-        AddRequestDecoder.install(requests.pipeline());
         ChannelConfig socket = requests.channel().config();
         socket.setOption(ChannelOption.SO_KEEPALIVE, true);
         if (socket instanceof EpollSocketChannelConfig epoll) {

@@ -16,14 +16,14 @@ import org.apache.bookkeeper.proto.Request;
  * <p>The buffer is valid only during the read, so the bookie must have no add worker threads. Requests with a priority, which
  * ledger recovery sends, always run on another thread and are therefore still copied.
  */
-public final class AddRequestDecoder extends BookieProtoEncoding.RequestDecoder {
+final class AddRequestDecoder extends BookieProtoEncoding.RequestDecoder {
     /** The tag of the Protobuf header field. A request of an older protocol starts with its version instead. */
     private static final byte HEADER_TAG = 0x0A;
 
     AddRequestDecoder() {}
 
     /** Replaces BookKeeper's decoder in a bookie's connection. */
-    public static void install(ChannelPipeline pipeline) {
+    static void install(ChannelPipeline pipeline) {
         pipeline.replace(BookieProtoEncoding.RequestDecoder.class, null, new AddRequestDecoder());
     }
 

@@ -13,7 +13,6 @@ import org.apache.bookkeeper.common.util.OrderedExecutor;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.apache.bookkeeper.proto.BookkeeperInternalCallbacks.WriteCallback;
-import org.apache.commons.lang3.reflect.FieldUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,11 +49,7 @@ public final class BookieWriteInterceptor implements InvocationHandler {
                 BookieClient.class.getClassLoader(),
                 new Class<?>[] {BookieClient.class},
                 new BookieWriteInterceptor(client, isQuarantined, onCompleted));
-        try {
-            FieldUtils.writeField(client, "bookieClient", proxy, true);
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException("cannot replace the bookie client of this BookKeeper version", e);
-        }
+        BookKeeperInternals.setBookieClient(client, (BookieClient) proxy);
     }
 
     @Override
