@@ -53,7 +53,7 @@ services:
     environment:
       <<: *settings
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
-      HEADRACE_BOOKIE_RACKS: ${ZONES:-}
+      HEADRACE_ZONE: ${ZONES:-}
       HEADRACE_BOOKIE_TIMEOUT:
     volumes: ["data:/var/lib/headrace"]
     # An update continues once the bookie has verified its ledgers. Swarm must not kill a bookie that waits for its peers.
@@ -74,7 +74,7 @@ services:
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
       HEADRACE_NODE: "{{.Node.Hostname}}"
       HEADRACE_TIER2: ${TIER2}
-      HEADRACE_BOOKIE_RACKS: ${ZONES:-}
+      HEADRACE_ZONE: ${ZONES:-}
       HEADRACE_SEGMENTS_PARTITIONS:
       HEADRACE_STREAMS_PARTITIONS:
       HEADRACE_CONFIG: /run/headrace.properties

@@ -141,7 +141,9 @@ spec:
             - {name: ENSEMBLE, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: servers}}}
             {{- else if $readsZone }}
             - {name: HEADRACE_CONFIG, value: /tmp/zone.properties}
-            {{- else if and $hasZone (not $values.cluster.racks) }}
+            {{- else if and $hasZone $values.cluster.racks }}
+            - {name: HEADRACE_ZONE, value: {{ $values.cluster.racks | quote }}}
+            {{- else if $hasZone }}
             - {name: HEADRACE_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             {{- end }}
             {{- range $values.extraEnv }}

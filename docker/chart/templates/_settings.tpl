@@ -19,7 +19,7 @@
 {{- $_ := set $fixed . "remove it, because the Services depend on it" }}
 {{- end }}
 {{- if .part }}
-{{- $_ := merge $fixed (dict "tier2" "use cluster.tier2" "bookies" "use cluster.copies" "bookie-racks" "use cluster.racks"
+{{- $_ := merge $fixed (dict "tier2" "use cluster.tier2" "bookies" "use cluster.copies"
     "segments-partitions" "use cluster.partitions" "streams-partitions" "use cluster.partitions" "zone" "use cluster.zoneLabel"
     "cluster-certificate" "use cluster.secret" "cluster-trust" "use cluster.secret") }}
 {{- end }}

@@ -53,7 +53,6 @@ data:
 ---
 {{- $command := list "server" "--data" "node" "--node" "$(POD)" "--host" "0.0.0.0" "--bookies" $cluster.copies "--tier2" $cluster.tier2
     "--advertised-host" (printf "$(POD).%s" (include "domain" .)) "--advertised-bus" "$(POD):5702" }}
-{{- if $cluster.racks }}{{ $command = concat $command (list "--bookie-racks" $cluster.racks) }}{{ end }}
 {{- range $kind, $count := $cluster.partitions }}
 {{- if $count }}{{ $command = concat $command (list (printf "--%s-partitions" $kind) (toString (int $count))) }}{{ end }}
 {{- end }}

@@ -310,6 +310,8 @@ final class ChartTest {
             assertThat(container(component(cluster(), name)).getEnv())
                     .extracting(V1EnvVar::getName)
                     .contains("HEADRACE_ZONE");
+            assertThat(environment(container(component(cluster().set("cluster.racks", "streams-bookie-0=a"), name))))
+                    .contains("HEADRACE_ZONE=streams-bookie-0=a");
             V1PodSpec pod = pod(component(lookup, name));
             assertThat(pod.getInitContainers().get(0).getArgs()).endsWith("rack", "/tmp/zone.properties");
             assertThat(environment(pod.getContainers().get(0)))

@@ -30,6 +30,14 @@ final class DeploymentCommandsTest {
         assertThat(checkSettings("HEADRACE_CONFIG", file.toString(), 2)).contains("unknown setting \"cache-mb\"");
     }
 
+    @Test
+    void namesReplacementOfRemovedOption() {
+        assertThat(InProcessCli.run(Map.of(), 2, "server", "--bookie-racks", "m1=a"))
+                .contains("bookie-racks has been removed", "--zone");
+        assertThat(InProcessCli.run(Map.of(), 2, "cluster", "recover", "--bookie-racks=m1=a"))
+                .contains("has been removed");
+    }
+
     private static String checkSettings(String variable, String value, int exitCode) {
         return InProcessCli.run(Map.of(variable, value), exitCode, "config", "--check");
     }

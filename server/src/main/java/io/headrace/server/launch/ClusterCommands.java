@@ -8,7 +8,6 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.doctor.StopSafetyCheck;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.security.ClusterSecurity;
-import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import java.nio.file.Path;
@@ -57,7 +56,7 @@ final class ClusterCommands extends BaseCommand {
     }
 
     /** The cluster that a command operates on, with its BookKeeper connection options. */
-    record Target(ClusterOperations operations, LogOptions logs, Settings settings) {}
+    record Target(ClusterOperations operations, LogOptions logs) {}
 
     /** A command that connects to a running cluster. Its options are read through {@link #settings}. */
     abstract static class AdminCommand extends ServerCommand {
@@ -83,8 +82,8 @@ final class ClusterCommands extends BaseCommand {
         @Nullable
         String trust;
 
-        AdminCommand(Setting<?>... accepted) {
-            super(List.of(accepted));
+        AdminCommand() {
+            super(List.of());
         }
 
         abstract int run(Target cluster) throws InterruptedException;
@@ -97,7 +96,7 @@ final class ClusterCommands extends BaseCommand {
                     .orElseThrow(() -> new SettingsException(
                             "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
             LogOptions logs = LogOptions.of(address).withCertificate(ClusterSecurity.of(settings));
-            return run(new Target(new ClusterOperations(address, console().out()), logs, settings));
+            return run(new Target(new ClusterOperations(address, console().out()), logs));
         }
     }
 
@@ -195,13 +194,9 @@ final class ClusterCommands extends BaseCommand {
                 description = "Only checks replication. Exits with 1 unless all replicas exist and are verified.")
         private boolean check;
 
-        Recover() {
-            super(Settings.BOOKIE_RACKS);
-        }
-
         @Override
         int run(Target cluster) throws InterruptedException {
-            LogOptions logs = cluster.logs().withRacks(cluster.settings().get(Settings.BOOKIE_RACKS));
+            LogOptions logs = cluster.logs();
             ClusterOperations operations = cluster.operations();
             return exitCode(check ? operations.checkReplication(logs) : operations.recover(bookie, logs));
         }

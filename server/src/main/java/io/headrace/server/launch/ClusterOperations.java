@@ -256,7 +256,7 @@ public final class ClusterOperations {
      * Declares bookies lost and immediately re-replicates their ledgers.
      *
      * @param bookie a bookie ID, or empty for all bookies that are not running
-     * @param logs the BookKeeper connection and rack settings
+     * @param logs the BookKeeper connection settings
      * @return false if a partition is still under-replicated
      * @throws CommandException if the bookie is running or is not listed as missing
      */

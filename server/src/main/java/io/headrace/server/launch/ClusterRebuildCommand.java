@@ -38,7 +38,6 @@ final class ClusterRebuildCommand extends ServerCommand {
                 Settings.TIER2,
                 Settings.ZOOKEEPER,
                 Settings.BOOKIES,
-                Settings.BOOKIE_RACKS,
                 Settings.CLUSTER_CERTIFICATE,
                 Settings.CLUSTER_TRUST,
                 Settings.SEGMENTS_PARTITIONS,

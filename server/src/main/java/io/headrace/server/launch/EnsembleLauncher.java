@@ -51,7 +51,7 @@ public final class EnsembleLauncher {
                 port,
                 ClusterSecurity.ofServer(settings),
                 settings.get(Settings.BOOKIE_TIMEOUT),
-                settings.get(Settings.ZONE));
+                settings.get(Settings.ZONE).of(advertised));
         return Server.start(started -> {
             BookieMember bookie =
                     started.add("bookie", BookieMember.start(options, EnsembleLauncher::halt), BookieMember::close);

@@ -154,19 +154,15 @@ public final class ClusterStorage {
                     || settings.get(Settings.ROLES).contains(Role.CONTROLLER)) {
                 logs.verifyWritable();
                 logs.monitorBookies();
-                zone().ifPresent(logs::preferZone);
+                settings.get(Settings.ZONE)
+                        .of(ListenerConfig.of(settings).advertised())
+                        .ifPresent(logs::preferZone);
             }
             return logs;
         } catch (LogException | InterruptedException e) {
             logs.close();
             throw e;
         }
-    }
-
-    private Optional<String> zone() {
-        return settings.get(Settings.ZONE)
-                .or(() -> Optional.ofNullable(settings.get(Settings.BOOKIE_RACKS)
-                        .get(ListenerConfig.of(settings).advertised())));
     }
 
     /** Returns the location of a cluster's checkpoints within its long-term storage. */
@@ -179,7 +175,6 @@ public final class ClusterStorage {
         Quorums bookies = settings.get(Settings.BOOKIES);
         return LogOptions.of(zooKeeper)
                 .withQuorums(bookies.ensemble(), bookies.write(), bookies.ack())
-                .withRacks(settings.get(Settings.BOOKIE_RACKS))
                 .withCertificate(certificate);
     }
 

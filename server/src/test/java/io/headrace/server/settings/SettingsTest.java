@@ -48,16 +48,29 @@ final class SettingsTest {
 
     @Test
     void defaultsZoneToRackOfAdvertisedHost() {
-        Map<String, String> shared = Map.of("HEADRACE_BOOKIE_RACKS", "m1=a,m2=east/b");
-        assertThat(Settings.resolve(Map.of("advertised-host", "m2"), shared, null)
-                        .get(Settings.ZONE))
-                .contains("east/b");
-        assertThat(Settings.resolve(Map.of("advertised-host", "m2", "zone", "c"), shared, null)
-                        .get(Settings.ZONE))
+        Map<String, String> shared = Map.of("HEADRACE_ZONE", "m1=a,m2=east/b");
+        HostZones zones = Settings.resolve(Map.of(), shared, null).get(Settings.ZONE);
+        assertThat(zones.of("m2")).contains("east/b");
+        assertThat(zones.of("m3")).isEmpty();
+        assertThat(Settings.resolve(Map.of("zone", "c"), shared, null)
+                        .get(Settings.ZONE)
+                        .of("m2"))
                 .contains("c");
-        assertThat(Settings.resolve(Map.of("advertised-host", "m3"), shared, null)
-                        .get(Settings.ZONE))
-                .isEmpty();
+    }
+
+    @Test
+    void namesReplacementOfRemovedSetting(@TempDir Path temporary) throws IOException {
+        assertRejected(
+                Map.of(),
+                Files.writeString(temporary.resolve("old"), "bookie-racks=m1=a"),
+                "has been removed",
+                "--zone");
+        assertThatExceptionOfType(SettingsException.class)
+                .isThrownBy(() -> Settings.resolve(Map.of(), Map.of("HEADRACE_BOOKIE_RACKS", "m1=a"), null))
+                .withMessageContainingAll("HEADRACE_BOOKIE_RACKS", "HEADRACE_ZONE");
+        assertThat(Settings.resolve(Map.of(), Map.of("HEADRACE_BOOKIE_RACKS", ""), null)
+                        .isDefault(Settings.ZONE))
+                .isTrue();
     }
 
     @Test
@@ -183,10 +196,10 @@ final class SettingsTest {
 
     @Test
     void parsesHostToRackMapping() {
-        Settings settings = Settings.resolve(Map.of("bookie-racks", "10.0.0.1=a, b.test=east/b"), Map.of(), null);
-        assertThat(settings.get(Settings.BOOKIE_RACKS)).isEqualTo(Map.of("10.0.0.1", "a", "b.test", "east/b"));
-        for (String text : List.of("a", "=b", "a=", "a=b/c/d", "a=b,", "a=b;c=d")) {
-            assertRejected(Map.of("bookie-racks", text), null, "10.0.0.1=east/a");
+        Settings settings = Settings.resolve(Map.of("zone", "10.0.0.1=a, b.test=east/b"), Map.of(), null);
+        assertThat(settings.get(Settings.ZONE).byHost()).isEqualTo(Map.of("10.0.0.1", "a", "b.test", "east/b"));
+        for (String text : List.of("a,b", "=b", "a=", "a=b/c/d", "a=b,", "a=b;c=d")) {
+            assertRejected(Map.of("zone", text), null, "10.0.0.1=east/a");
         }
     }
 

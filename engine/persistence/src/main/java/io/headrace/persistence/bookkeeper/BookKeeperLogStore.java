@@ -135,6 +135,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
             client = clientFactory.connect();
             session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), background);
             createRoot(session, options.metadataMillis());
+            BookiePlacementPolicy.of(client).setZones(BookieRackMapping.readZones(new BookKeeperMetadata(client)));
             connected = true;
             return new BookKeeperLogStore(options, compression, session, client, background);
         } catch (IOException | BKException | KeeperException e) {
@@ -185,21 +186,10 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     /**
-     * Publishes the rack mapping for re-replication and starts updating {@link #replication}, {@link #space} and
-     * {@link #prober}. Must be called before a log is opened. This method blocks.
-     *
-     * @throws LogException UNAVAILABLE if the rack mapping cannot be written to ZooKeeper
+     * Starts updating the zones, {@link #replication}, {@link #space} and {@link #prober}. Must be called before a log is
+     * opened.
      */
-    public void monitorBookies() throws InterruptedException {
-        try {
-            BookieRackMapping.publish(metadata, options.bookieRacks());
-            placement().setZones(BookieRackMapping.readZones(metadata));
-        } catch (KeeperException e) {
-            throw new LogException(
-                    LogException.Kind.UNAVAILABLE,
-                    "failed to store the rack mapping in ZooKeeper: " + e.getMessage(),
-                    e);
-        }
+    public void monitorBookies() {
         prober.start();
         monitor.start();
         space.start(background);
@@ -326,7 +316,7 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         conf.setTcpKeepIdle(TcpKeepAlive.IDLE_SECONDS);
         conf.setTcpKeepIntvl(TcpKeepAlive.INTERVAL_SECONDS);
         BookieConnectionHooks.install(conf);
-        BookieRackMapping.configure(conf, options.bookieRacks());
+        conf.setEnsemblePlacementPolicy(BookiePlacementPolicy.class);
         // Otherwise many reads would try a lost or slow bookie first.
         conf.setReorderReadSequenceEnabled(true);
         options.certificate().ifPresent(certificate -> certificate.applyTo(conf));

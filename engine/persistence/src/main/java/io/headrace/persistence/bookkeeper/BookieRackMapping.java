@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -8,9 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl;
 import org.apache.bookkeeper.conf.ClientConfiguration;
-import org.apache.bookkeeper.net.AbstractDNSToSwitchMapping;
 import org.apache.bookkeeper.net.NetworkTopology;
 import org.apache.commons.configuration2.Configuration;
 import org.apache.zookeeper.KeeperException;
@@ -18,19 +17,22 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
 
 /**
- * Maps bookie hosts to racks, so that BookKeeper replicates each frame across racks where possible. BookKeeper
- * instantiates this class by name, so the mapping is passed in the client configuration.
+ * The zone of each bookie, which BookKeeper treats as its rack. Bookies publish their zones in ZooKeeper. Clients that
+ * BookKeeper creates receive them in their configuration.
  */
-public final class BookieRackMapping extends AbstractDNSToSwitchMapping {
+public final class BookieRackMapping {
     private static final String RACKS = "headraceBookieRacks";
 
     // A comma cannot be used, because BookKeeper's configuration treats it as a list delimiter.
     private static final String SEPARATOR = ";";
 
-    private static final String PATH = "/headrace/bookie-racks";
+    /** Holds {@code host=rack} pairs if the cluster has used the former setting {@code bookie-racks}. No longer written. */
+    private static final String HOST_RACKS = "/headrace/bookie-racks";
 
     /** Has one child per bookie that has a zone, named after the bookie ID. Its data is the zone in UTF-8. */
     private static final String ZONES = "/headrace/bookie-zones";
+
+    private BookieRackMapping() {}
 
     /** Stores or removes a bookie's zone. Must be called before the bookie registers. This method blocks. */
     public static void publishZone(BookKeeperMetadata metadata, String bookie, Optional<String> zone)
@@ -43,7 +45,8 @@ public final class BookieRackMapping extends AbstractDNSToSwitchMapping {
     }
 
     /** Returns the zones by bookie ID. This method blocks. */
-    static Map<String, String> readZones(BookKeeperMetadata metadata) throws KeeperException, InterruptedException {
+    public static Map<String, String> readZones(BookKeeperMetadata metadata)
+            throws IOException, KeeperException, InterruptedException {
         List<String> bookies = List.copyOf(metadata.children(ZONES));
         List<OpResult> results = bookies.isEmpty()
                 ? List.of()
@@ -57,49 +60,45 @@ public final class BookieRackMapping extends AbstractDNSToSwitchMapping {
                 zones.put(bookies.get(i), new String(found.getData(), StandardCharsets.UTF_8));
             }
         }
+        addHostRacks(metadata, zones);
         return zones;
     }
 
-    /**
-     * Stores the rack mapping in ZooKeeper, so that re-replication uses the same mapping as the nodes. This method
-     * blocks.
-     */
-    static void publish(BookKeeperMetadata metadata, Map<String, String> racks)
-            throws KeeperException, InterruptedException {
-        String text = racks.entrySet().stream()
-                .map(entry -> entry.getKey() + "=" + entry.getValue())
-                .collect(Collectors.joining(SEPARATOR));
-        metadata.put(PATH, text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    /**
-     * Returns the racks by host, as published by the most recently started node, and the zones by bookie ID, which take
-     * precedence. This method blocks.
-     */
-    public static Map<String, String> readPublished(BookKeeperMetadata metadata)
-            throws KeeperException, InterruptedException {
-        Map<String, String> racks = new HashMap<>(readHosts(metadata));
-        racks.putAll(readZones(metadata));
-        return racks;
+    /** A bookie without a zone keeps the rack of its host, so that an upgrade in any order keeps replicas apart. */
+    private static void addHostRacks(BookKeeperMetadata metadata, Map<String, String> zones)
+            throws IOException, KeeperException, InterruptedException {
+        Map<String, String> racks = readHosts(metadata);
+        if (racks.isEmpty()) {
+            return;
+        }
+        for (String bookie : metadata.expectedBookies()) {
+            if (!zones.containsKey(bookie)) {
+                // The default ID of a bookie of another distribution is its address.
+                String address = BookieRecord.read(metadata.zooKeeper(), bookie)
+                        .map(BookieRecord::address)
+                        .orElse(bookie);
+                String rack = racks.get(address.replaceFirst(":[0-9]+$", ""));
+                if (rack != null) {
+                    zones.put(bookie, rack);
+                }
+            }
+        }
     }
 
     private static Map<String, String> readHosts(BookKeeperMetadata metadata)
             throws KeeperException, InterruptedException {
         try {
-            return parse(new String(metadata.zooKeeper().getData(PATH, false, null), StandardCharsets.UTF_8));
+            return parse(new String(metadata.zooKeeper().getData(HOST_RACKS, false, null), StandardCharsets.UTF_8));
         } catch (KeeperException.NoNodeException e) {
             return Map.of();
         }
     }
 
-    /** Adds the host-to-rack mapping to a client configuration. */
-    static void configure(ClientConfiguration conf, Map<String, String> racks) {
-        conf.setEnsemblePlacementPolicy(BookiePlacementPolicy.class);
-        conf.setProperty(
-                RackawareEnsemblePlacementPolicyImpl.REPP_DNS_RESOLVER_CLASS, BookieRackMapping.class.getName());
+    /** Adds the zones, by bookie ID, to a client configuration. */
+    public static void configure(ClientConfiguration conf, Map<String, String> zones) {
         conf.setProperty(
                 RACKS,
-                new TreeMap<>(racks)
+                new TreeMap<>(zones)
                         .entrySet().stream()
                                 .map(entry -> entry.getKey() + "=" + location(entry.getValue()))
                                 .collect(Collectors.joining(SEPARATOR)));
@@ -127,18 +126,5 @@ public final class BookieRackMapping extends AbstractDNSToSwitchMapping {
             }
         }
         return locations;
-    }
-
-    @Override
-    public List<String> resolve(List<String> hosts) {
-        Map<String, String> locations = locations(getConf());
-        return hosts.stream()
-                .map(host -> locations.getOrDefault(host, NetworkTopology.DEFAULT_REGION_AND_RACK))
-                .toList();
-    }
-
-    @Override
-    public void reloadCachedMappings() {
-        // Nothing is cached.
     }
 }

@@ -2,7 +2,6 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.persistence.tls.ProcessCertificate;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -22,8 +21,6 @@ import java.util.Optional;
  * @param metadataMillis the timeout for reading or updating a descriptor, including retries
  * @param sessionMillis the ZooKeeper session timeout; the client switches servers after two thirds of it without a
  *     response
- * @param bookieRacks maps each bookie host to {@code rack} or {@code region/rack}; unlisted bookies share a default
- *     rack. Frames are replicated across racks where possible
  * @param certificate this process's certificate, if the bookies require one; ZooKeeper TLS is configured separately
  *     with {@link ProcessCertificate#enableForZooKeeperClients}
  */
@@ -38,12 +35,10 @@ public record LogOptions(
         long appendMillis,
         long metadataMillis,
         int sessionMillis,
-        Map<String, String> bookieRacks,
         Optional<ProcessCertificate> certificate) {
     private static final long MIB = 1L << 20;
 
     public LogOptions {
-        bookieRacks = Map.copyOf(bookieRacks);
         if (ackQuorum < 1 || ackQuorum < writeQuorum - 1 || writeQuorum < ackQuorum || ensembleSize < writeQuorum) {
             throw new IllegalArgumentException(
                     "quorums must satisfy ensembleSize >= writeQuorum >= ackQuorum >= writeQuorum - 1 and"
@@ -65,29 +60,23 @@ public record LogOptions(
     /** Returns the default options: one bookie, rollover at 256 MiB or ten minutes, and a 15-second append timeout. */
     public static LogOptions of(String zooKeeper) {
         return new LogOptions(
-                zooKeeper, 1, 1, 1, 256 * MIB, 600_000, 64 * MIB, 15_000, 15_000, 30_000, Map.of(), Optional.empty());
+                zooKeeper, 1, 1, 1, 256 * MIB, 600_000, 64 * MIB, 15_000, 15_000, 30_000, Optional.empty());
     }
 
     public LogOptions withQuorums(int ensemble, int write, int ack) {
-        return with(ensemble, write, ack, rollBytes, appendMillis, metadataMillis, sessionMillis, bookieRacks);
-    }
-
-    public LogOptions withRacks(Map<String, String> racks) {
-        return with(
-                ensembleSize, writeQuorum, ackQuorum, rollBytes, appendMillis, metadataMillis, sessionMillis, racks);
+        return with(ensemble, write, ack, rollBytes, appendMillis, metadataMillis, sessionMillis);
     }
 
     public LogOptions withSessionTimeout(int millis) {
-        return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, appendMillis, metadataMillis, millis, bookieRacks);
+        return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, appendMillis, metadataMillis, millis);
     }
 
     public LogOptions withRollBytes(long bytes) {
-        return with(
-                ensembleSize, writeQuorum, ackQuorum, bytes, appendMillis, metadataMillis, sessionMillis, bookieRacks);
+        return with(ensembleSize, writeQuorum, ackQuorum, bytes, appendMillis, metadataMillis, sessionMillis);
     }
 
     public LogOptions withTimeouts(long append, long metadata) {
-        return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, append, metadata, sessionMillis, bookieRacks);
+        return with(ensembleSize, writeQuorum, ackQuorum, rollBytes, append, metadata, sessionMillis);
     }
 
     public LogOptions withCertificate(Optional<ProcessCertificate> newCertificate) {
@@ -102,19 +91,10 @@ public record LogOptions(
                 appendMillis,
                 metadataMillis,
                 sessionMillis,
-                bookieRacks,
                 newCertificate);
     }
 
-    private LogOptions with(
-            int ensemble,
-            int write,
-            int ack,
-            long roll,
-            long append,
-            long metadata,
-            int session,
-            Map<String, String> racks) {
+    private LogOptions with(int ensemble, int write, int ack, long roll, long append, long metadata, int session) {
         return new LogOptions(
                 zooKeeper,
                 ensemble,
@@ -126,7 +106,6 @@ public record LogOptions(
                 append,
                 metadata,
                 session,
-                racks,
                 certificate);
     }
 }

@@ -3,8 +3,6 @@ package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.LogException;
 import java.io.IOException;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BKException;
@@ -29,7 +27,7 @@ public final class LostBookieRecovery {
      * which makes their owners continue in a new ledger.
      *
      * @param bookie the bookie ID
-     * @param options the cluster's connection and rack settings; its racks override those that the nodes have published
+     * @param options the cluster's connection settings
      * @return the number of ledgers that are still under-replicated
      * @throws LogException UNAVAILABLE if the bookie's ledgers cannot be looked up
      */
@@ -42,9 +40,8 @@ public final class LostBookieRecovery {
             }
             metadata.declareLost(bookie);
             awaitConfirmations(metadata);
-            Map<String, String> racks = new HashMap<>(BookieRackMapping.readPublished(metadata));
-            racks.putAll(options.bookieRacks());
-            ClientConfiguration conf = BookKeeperLogStore.configuration(options.withRacks(racks));
+            ClientConfiguration conf = BookKeeperLogStore.configuration(options);
+            BookieRackMapping.configure(conf, BookieRackMapping.readZones(metadata));
             BookKeeperAdmin admin = new BookKeeperAdmin(conf);
             try {
                 for (long ledger : admin.getLedgersContainBookies(lost).keySet()) {

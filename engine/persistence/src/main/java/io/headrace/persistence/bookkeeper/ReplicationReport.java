@@ -123,7 +123,7 @@ public record ReplicationReport(
         }
         Set<String> expected = metadata.expectedBookies();
         report.readAddresses(metadata, expected);
-        Map<String, String> racks = report.racksOf(expected, BookieRackMapping.readPublished(metadata));
+        Map<String, String> racks = racksOf(expected, BookieRackMapping.readZones(metadata));
         for (String partition : metadata.children(LogDescriptorStore.ROOT)) {
             for (long id : neededLedgers(metadata, partition)) {
                 metadata.ledger(id).ifPresent(ledger -> {
@@ -154,11 +154,10 @@ public record ReplicationReport(
         }
     }
 
-    private Map<String, String> racksOf(Set<String> bookies, Map<String, String> published) {
+    private static Map<String, String> racksOf(Set<String> bookies, Map<String, String> published) {
         Map<String, String> racks = new HashMap<>();
         for (String bookie : bookies) {
-            String host = addresses.getOrDefault(bookie, bookie).replaceFirst(":[0-9]+$", "");
-            racks.put(bookie, published.getOrDefault(bookie, published.getOrDefault(host, "")));
+            racks.put(bookie, published.getOrDefault(bookie, ""));
         }
         return racks;
     }

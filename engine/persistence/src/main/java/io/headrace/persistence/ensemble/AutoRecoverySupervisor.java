@@ -63,7 +63,7 @@ final class AutoRecoverySupervisor implements AutoCloseable {
 
     private void check() {
         try {
-            Map<String, String> published = BookieRackMapping.readPublished(metadata);
+            Map<String, String> published = BookieRackMapping.readZones(metadata);
             if (running == null || hasTerminated.get() || !published.equals(racks)) {
                 if (hasTerminated.get()) {
                     LOG.info("Restarting AutoRecovery");
@@ -102,11 +102,10 @@ final class AutoRecoverySupervisor implements AutoCloseable {
     private ServerConfiguration configuration() {
         int millis = (int) options.timeout().toMillis();
         int seconds = (int) options.timeout().toSeconds();
-        ClientConfiguration client = BookKeeperLogStore.configuration(LogOptions.of(options.zooKeeper())
-                .withSessionTimeout(millis)
-                .withRacks(racks)
-                .withCertificate(options.certificate()));
+        ClientConfiguration client = BookKeeperLogStore.configuration(
+                LogOptions.of(options.zooKeeper()).withSessionTimeout(millis).withCertificate(options.certificate()));
 
+        BookieRackMapping.configure(client, racks);
         ServerConfiguration conf = new ServerConfiguration(client);
         conf.setBookieId(bookie);
         conf.setRereplicationEntryBatchSize(BATCH_ENTRIES);

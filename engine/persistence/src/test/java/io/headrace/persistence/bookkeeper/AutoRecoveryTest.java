@@ -9,13 +9,13 @@ import io.headrace.persistence.ensemble.BookieOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.testkit.net.FaultProxy;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -23,6 +23,9 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.util.ZkUtils;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,27 +35,26 @@ final class AutoRecoveryTest {
     /** Spans over ten ledgers, so that random placement is unlikely to pass. The last ledger stays open. */
     private static final int FRAMES = 55;
 
-    /** Two names for the loopback address simulate two racks. */
-    private static final String RACK_A = "127.0.0.1";
-
-    private static final String RACK_B = "localhost";
+    private static final String HOST = "127.0.0.1";
     private static final byte[] ENTRY = {1, 2, 3};
 
     @Test
     void restoresReplicasOfIdleLogAcrossRacksWithTls(@TempDir Path directory) throws Exception {
         GeneratedCertificates files = GeneratedCertificates.forMachine(
-                Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(RACK_A, RACK_B));
+                Files.createDirectory(directory.resolve("tls")), "machine.pem", List.of(HOST));
         Optional<ProcessCertificate> tls = Optional.of(new ProcessCertificate(files.certificate(), files.ca()));
-        UnaryOperator<BookieOptions> secured = withShortTimeout(tls);
+        UnaryOperator<BookieOptions> inRackA = withShortTimeout(tls, Optional.of("a"));
+        UnaryOperator<BookieOptions> inRackB = withShortTimeout(tls, Optional.of("b"));
         BookieCluster cluster = new BookieCluster(directory);
         try (TestLog logs = new TestLog("test")) {
             LogOptions options = cluster.options(2, 2)
                     .withRollBytes(4_000)
                     .withSessionTimeout(8_000)
-                    .withCertificate(tls)
-                    .withRacks(Map.of(RACK_A, "a", RACK_B, "b"));
-            cluster.start(0, RACK_A, secured);
-            cluster.start(1, RACK_B, secured);
+                    .withCertificate(tls);
+            announce(cluster, 2, "b");
+            announce(cluster, 3, "a");
+            cluster.start(0, HOST, inRackA);
+            cluster.start(1, HOST, inRackB);
             try (BookKeeperLogStore store = BookKeeperLogStore.connect(options);
                     BookKeeperMetadata metadata = BookKeeperMetadata.connect(options);
                     var replication =
@@ -66,8 +68,8 @@ final class AutoRecoveryTest {
                 assertThat(ReplicationReport.read(metadata).missing()).containsExactly(cluster.id(1));
                 assertThat(ReplicationReport.read(metadata).underReplicated()).containsOnlyKeys("test");
 
-                cluster.start(2, RACK_B, secured);
-                cluster.start(3, RACK_A, secured);
+                cluster.start(2, HOST, inRackB);
+                cluster.start(3, HOST, inRackA);
                 replication.enableLedgerReplication();
                 await(() -> ReplicationReport.read(metadata).isHealthy());
                 // The log replaces its open ledger, and may choose either bookie of rack A for the new one.
@@ -87,7 +89,7 @@ final class AutoRecoveryTest {
 
                 cluster.stop(0, 3);
                 assertThat(ReplicationReport.read(metadata).unrecoverable()).isEmpty();
-                cluster.start(4, RACK_A, secured);
+                cluster.start(4, HOST, inRackA);
                 logs.read(BookieCluster.openWithRetry(logs, store), 1, FRAMES);
             }
         } finally {
@@ -103,7 +105,7 @@ final class AutoRecoveryTest {
         BookieCluster cluster = new BookieCluster(directory);
         try {
             for (int bookie = 0; bookie < spare; bookie++) {
-                cluster.start(bookie, RACK_A, withShortTimeout(Optional.empty()));
+                cluster.start(bookie, HOST, withShortTimeout(Optional.empty(), Optional.empty()));
             }
             // A restart would not leave the bookie incomplete, because it copies missing entries at startup.
             FaultProxy link = cluster.interpose(incomplete);
@@ -125,7 +127,7 @@ final class AutoRecoveryTest {
                     ledger.close();
                 }
                 link.rejectConnections(false);
-                cluster.start(spare, RACK_A, withShortTimeout(Optional.empty()));
+                cluster.start(spare, HOST, withShortTimeout(Optional.empty(), Optional.empty()));
                 cluster.stop(lost);
 
                 replication.enableLedgerReplication();
@@ -146,7 +148,19 @@ final class AutoRecoveryTest {
         }
     }
 
-    private static UnaryOperator<BookieOptions> withShortTimeout(Optional<ProcessCertificate> tls) {
+    /** Publishes the zone of a future bookie, which a running AutoRecovery would otherwise notice only at its next check. */
+    private static void announce(BookieCluster cluster, int bookie, String zone) throws Exception {
+        Files.writeString(Files.createDirectories(cluster.disk(bookie)).resolve("bookie-name"), "spare" + bookie);
+        ZkUtils.createFullPathOptimistic(
+                cluster.zooKeeper(),
+                "/headrace/bookie-zones/" + cluster.id(bookie),
+                zone.getBytes(StandardCharsets.UTF_8),
+                ZooDefs.Ids.OPEN_ACL_UNSAFE,
+                CreateMode.PERSISTENT);
+    }
+
+    private static UnaryOperator<BookieOptions> withShortTimeout(
+            Optional<ProcessCertificate> tls, Optional<String> zone) {
         return plain -> new BookieOptions(
                 plain.directory(),
                 plain.zooKeeper(),
@@ -155,7 +169,7 @@ final class AutoRecoveryTest {
                 plain.port(),
                 tls,
                 Duration.ofSeconds(4),
-                Optional.empty());
+                zone);
     }
 
     /** Omits ensembles that start after the last entry: the report does not wait for their replacement. */

@@ -103,18 +103,7 @@ class BookKeeperLogStoreTest extends LogStoreContract {
     @Test
     void rollsOverOldLedgerWithoutFurtherAppends() throws InterruptedException {
         LogOptions options = new LogOptions(
-                ensemble.connectString(),
-                1,
-                1,
-                1,
-                1L << 30,
-                1,
-                1L << 30,
-                60_000,
-                60_000,
-                30_000,
-                Map.of(),
-                Optional.empty());
+                ensemble.connectString(), 1, 1, 1, 1L << 30, 1, 1L << 30, 60_000, 60_000, 30_000, Optional.empty());
         try (BookKeeperLogStore aging = BookKeeperLogStore.connect(options);
                 TestLog log = new TestLog("aging", 600_000)) {
             PartitionLog open = log.open(aging);

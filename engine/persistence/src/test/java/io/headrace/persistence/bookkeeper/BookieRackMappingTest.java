@@ -4,6 +4,9 @@ package io.headrace.persistence.bookkeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.HashedWheelTimer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,7 +17,9 @@ import org.apache.bookkeeper.feature.SettableFeatureProvider;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.net.BookieSocketAddress;
 import org.apache.bookkeeper.stats.NullStatsLogger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class BookieRackMappingTest {
     private static final int BOOKIES = 6;
@@ -28,30 +33,28 @@ final class BookieRackMappingTest {
 
     @Test
     void usesDefaultRegionUnlessSpecified() {
-        BookieRackMapping racks = new BookieRackMapping();
-        racks.setConf(configuration(Map.of("10.0.0.1", "a", "b.test", "east/b")));
-        assertThat(racks.resolve(List.of("10.0.0.1", "b.test", "10.0.0.3")))
-                .containsExactly("/default-region/a", "/east/b", "/default-region/default-rack");
+        assertThat(BookieRackMapping.locations(configuration(Map.of("one", "a", "other", "east/b"))))
+                .isEqualTo(Map.of("one", "/default-region/a", "other", "/east/b"));
     }
 
     /** Even-numbered bookies are in one rack and odd-numbered bookies in the other. */
     @Test
     void spreadsEachLedgerAcrossRacks() throws Exception {
         HashedWheelTimer timer = new HashedWheelTimer();
-        RackawareEnsemblePlacementPolicy policy = new RackawareEnsemblePlacementPolicy();
+        RackawareEnsemblePlacementPolicy policy = new BookiePlacementPolicy();
         policy.initialize(
                 configuration(Map.of(
-                        "10.0.0.0",
+                        "bookie-0",
                         "a",
-                        "10.0.0.1",
+                        "bookie-1",
                         "b",
-                        "10.0.0.2",
+                        "bookie-2",
                         "a",
-                        "10.0.0.3",
+                        "bookie-3",
                         "b",
-                        "10.0.0.4",
+                        "bookie-4",
                         "a",
-                        "10.0.0.5",
+                        "bookie-5",
                         "b")),
                 Optional.empty(),
                 timer,
@@ -70,6 +73,34 @@ final class BookieRackMappingTest {
         } finally {
             policy.uninitalize();
             timer.stop();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void keepsStoredRackOfHostUntilBookieHasZone(@TempDir Path directory) throws Exception {
+        BookieCluster cluster = new BookieCluster(directory);
+        try {
+            cluster.start(0);
+            try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(cluster.options(1, 1))) {
+                BookieCluster.await(() ->
+                        BookieRecord.read(cluster.zooKeeper(), cluster.id(0)).isPresent());
+                assertThat(racksOfNewStore(cluster)).containsExactly("/default-region/default-rack");
+
+                metadata.put("/headrace/bookie-racks", "10.0.0.1=a;127.0.0.1=east/b".getBytes(StandardCharsets.UTF_8));
+                assertThat(racksOfNewStore(cluster)).containsExactly("/east/b");
+
+                BookieRackMapping.publishZone(metadata, cluster.id(0), Optional.of("c"));
+                assertThat(racksOfNewStore(cluster)).containsExactly("/default-region/c");
+            }
+        } finally {
+            cluster.close();
+        }
+    }
+
+    private static Collection<String> racksOfNewStore(BookieCluster cluster) throws InterruptedException {
+        try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1))) {
+            return store.placement().writableRacks().values();
         }
     }
 

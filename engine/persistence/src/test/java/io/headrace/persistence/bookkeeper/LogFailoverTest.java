@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -199,7 +198,6 @@ class LogFailoverTest {
                     60_000,
                     15_000,
                     30_000,
-                    Map.of(),
                     Optional.empty());
             BookKeeperLogStore.ClientFactory clientFactory =
                     () -> new InterceptedBookKeeper(BookKeeperLogStore.configuration(options), delayed::wrap);

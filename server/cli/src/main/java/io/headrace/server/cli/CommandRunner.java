@@ -5,11 +5,13 @@ import io.headrace.server.cli.text.ClosedOutputException;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.settings.EnvVariables;
+import io.headrace.server.settings.RemovedSettings;
 import io.headrace.server.settings.SettingsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -126,6 +128,14 @@ public final class CommandRunner {
     }
 
     private static CommandException describe(ParameterException e) {
+        if (e instanceof UnmatchedArgumentException unknown) {
+            for (String argument : unknown.getUnmatched()) {
+                Optional<String> removed = RemovedSettings.describe(argument.replaceAll("^--|=.*", ""));
+                if (removed.isPresent()) {
+                    return CommandException.badUsage(removed.get());
+                }
+            }
+        }
         List<String> similar =
                 e instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         return CommandException.badUsage(

@@ -35,6 +35,7 @@ final class ConfigFileReader {
         Map<String, String> texts = new TreeMap<>();
         properties.stringPropertyNames().forEach(name -> texts.put(name, properties.getProperty(name)));
         for (String name : texts.keySet()) {
+            RemovedSettings.check(name, "configuration file " + file);
             if (!known.contains(name)) {
                 String hint = NameSuggester.closest(name, known)
                         .map(near -> "; did you mean \"" + near + "\"?")

@@ -16,10 +16,8 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -41,8 +39,6 @@ public record Setting<T>(
         String name, String label, String defaultText, String allowed, String description, Function<String, T> parser) {
 
     private static final Pattern ORIGIN = Pattern.compile("https?://[^/,\\s]+");
-    private static final String LOCATION = "[\\w.-]+(?:/[\\w.-]+)?";
-    private static final Pattern RACK = Pattern.compile("([^=;\\s]+)=(" + LOCATION + ")");
     private static final Pattern TIME = Pattern.compile("([0-9]{1,9})(ms|s|min|h)");
 
     /**
@@ -61,6 +57,10 @@ public record Setting<T>(
 
     /** Returns the name of the corresponding environment variable. */
     public String variable() {
+        return variableOf(name);
+    }
+
+    static String variableOf(String name) {
         return variableFor(name);
     }
 
@@ -234,37 +234,6 @@ public record Setting<T>(
                         throw new IllegalArgumentException();
                     }
                     return Optional.of(endpoint);
-                });
-    }
-
-    /** Creates a setting for one rack, with an optional region. */
-    static Setting<Optional<String>> rack(String name, String description) {
-        return new Setting<>(name, "NAME", "", "a name such as eu-west-1a or east/a, or empty", description, text -> {
-            if (!text.isEmpty() && !text.matches(LOCATION)) {
-                throw new IllegalArgumentException();
-            }
-            return text.isEmpty() ? Optional.empty() : Optional.of(text);
-        });
-    }
-
-    /** Creates a setting that maps hosts to racks, each with an optional region. */
-    static Setting<Map<String, String>> racks(String name, String description) {
-        return new Setting<>(
-                name,
-                "RACKS",
-                "",
-                "host=rack pairs such as 10.0.0.1=a,10.0.0.2=b or 10.0.0.1=east/a, or empty",
-                description,
-                text -> {
-                    Map<String, String> racks = new TreeMap<>();
-                    for (String part : text.isEmpty() ? new String[0] : text.split(",", -1)) {
-                        Matcher matcher = RACK.matcher(part.strip());
-                        if (!matcher.matches()) {
-                            throw new IllegalArgumentException();
-                        }
-                        racks.put(matcher.group(1), matcher.group(2));
-                    }
-                    return racks;
                 });
     }
 

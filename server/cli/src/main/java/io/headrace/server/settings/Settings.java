@@ -456,12 +456,6 @@ public final class Settings {
                     + " three bookies, use 2/2/2.",
             Quorums::parse);
 
-    public static final Setting<Map<String, String>> BOOKIE_RACKS = Setting.racks(
-            "bookie-racks",
-            "Cluster only: rack, or region and rack, of each bookie host. Replicas are placed in"
-                    + " different racks where possible. Use the same value on all nodes. The entry for advertised-host is"
-                    + " the default of zone.");
-
     public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.duration(
             "bookie-timeout",
             Duration.ofSeconds(2),
@@ -475,10 +469,15 @@ public final class Settings {
             3180,
             "Bookies only: port for /health and /metrics. If the default is in use, the bookie selects a free port.");
 
-    public static final Setting<Optional<String>> ZONE = Setting.rack(
+    public static final Setting<HostZones> ZONE = new Setting<>(
             "zone",
+            "ZONE",
+            "",
+            "a name such as eu-west-1a or east/a, pairs such as m1=a,10.0.0.1=east/a, or empty",
             "Cluster only: availability zone or rack of this bookie or node. Replicas are placed in different zones"
-                    + " where possible, one of them in the zone of the node that writes. Takes precedence over bookie-racks.");
+                    + " where possible, one of them in the zone of the node that writes. Of a list of"
+                    + " host=zone pairs, each process uses the entry for its advertised host.",
+            HostZones::parse);
 
     public static final Setting<Optional<Path>> CLUSTER_CERTIFICATE = Setting.file(
             "cluster-certificate",
@@ -616,7 +615,6 @@ public final class Settings {
             BALANCE_INTERVAL,
             FORMAT_UPGRADE_DELAY,
             BOOKIES,
-            BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
             BOOKIE_HTTP_PORT,
             ZONE,
@@ -643,7 +641,6 @@ public final class Settings {
             BALANCE_INTERVAL,
             FORMAT_UPGRADE_DELAY,
             BOOKIES,
-            BOOKIE_RACKS,
             BOOKIE_TIMEOUT,
             BOOKIE_HTTP_PORT,
             ZONE,
@@ -684,6 +681,7 @@ public final class Settings {
      */
     public static Settings resolve(
             Map<String, String> commandLine, Map<String, String> environment, @Nullable Path file) {
+        RemovedSettings.checkEnvironment(environment);
         String configVariable = environment.get(EnvVariables.CONFIG);
         Path source =
                 file == null && configVariable != null && !configVariable.isBlank() ? Path.of(configVariable) : file;
@@ -692,18 +690,7 @@ public final class Settings {
         for (Setting<?> setting : ALL) {
             values.put(setting, resolve(setting, commandLine, environment, fromFile, source));
         }
-        return new Settings(values, environment, ServerTiming.DEFAULT).withZoneFromRacks();
-    }
-
-    /** Lets machines in different zones share one configuration. */
-    private Settings withZoneFromRacks() {
-        Optional<String> rack = get(ADVERTISED_HOST).map(get(BOOKIE_RACKS)::get);
-        if (get(ZONE).isPresent() || rack.isEmpty()) {
-            return this;
-        }
-        Map<Setting<?>, Value> completed = new HashMap<>(values);
-        completed.put(ZONE, new Value(rack, rack.get(), true));
-        return new Settings(completed, environment, timing);
+        return new Settings(values, environment, ServerTiming.DEFAULT);
     }
 
     private static Value resolve(
