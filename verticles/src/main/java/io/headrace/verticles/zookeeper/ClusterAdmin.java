@@ -116,7 +116,7 @@ public final class ClusterAdmin implements AutoCloseable {
         if (metadata().isPresent() && !storedLevel().supports(FeatureLevel.PREVIOUS)) {
             throw new ClusterException(
                     "this cluster must be upgraded to version 0.4.0 first; no data was modified. Run that version on"
-                            + " all nodes until they log \"Enabled the formats of feature level "
+                            + " all nodes until one logs \"Enabled the formats of feature level "
                             + FeatureLevel.PREVIOUS.number() + "\"",
                     null);
         }
