@@ -113,7 +113,7 @@ public interface ChunkStorage extends AutoCloseable {
      * must be in the same directory, so their names differ only in the last segment.
      *
      * <p>All chunks must have checksums. The data is verified and copied, and the sources are kept. A failed merge may
-     * leave a partial target, so the caller records its intent before merging.
+     * leave a partial target, which the caller must delete.
      *
      * @param target a new name, used only for this merge
      * @param sources one or more distinct slices; all other bytes are omitted

@@ -133,13 +133,8 @@ public final class ChunkCatalog {
     }
 
     /** Returns whether the chunk is a source of an in-progress join. */
-    public boolean isJoining(long number) {
+    private boolean isJoining(long number) {
         return joins.values().stream().anyMatch(join -> join.hasSource(number));
-    }
-
-    /** Returns whether the segment has a join in progress. */
-    boolean hasJoinForSegment(long segment) {
-        return joins.values().stream().anyMatch(join -> join.segment == segment);
     }
 
     /** Returns whether chunks may have become unused since the last call. */
@@ -216,7 +211,6 @@ public final class ChunkCatalog {
         state.add(TierRecord.JoinStarted.class, (record, frame) -> {
             count(record.chunk());
             ChunkJoin join = new ChunkJoin(record.chunk(), record.epoch(), record.segment(), record.sources());
-            join.startFrame = frame;
             joins.put(join.number, join);
         });
         state.add(TierRecord.JoinEnded.class, this::applyJoinEnded);

@@ -4,7 +4,10 @@ package io.headrace.engine.segments;
 import io.headrace.engine.segments.Chunk.Source;
 import java.util.List;
 
-/** An in-progress join of a segment's chunks into a new chunk. Modified only by {@link ChunkCatalog}. */
+/**
+ * A join between its {@link TierRecord.JoinStarted} and {@link TierRecord.JoinEnded} records. Modified only by {@link
+ * ChunkCatalog}.
+ */
 public final class ChunkJoin {
     /** Number of the target chunk. */
     public final long number;
@@ -16,9 +19,6 @@ public final class ChunkJoin {
 
     /** ID of the owning segment, or 0 if the segment was removed. Updated when the segment is merged. */
     public long segment;
-
-    /** Frame of the record that started the join, or 0 if the join was restored from a checkpoint. */
-    public long startFrame;
 
     public ChunkJoin(long number, long epoch, long segment, List<Source> sources) {
         this.number = number;
@@ -45,9 +45,5 @@ public final class ChunkJoin {
 
     public long segment() {
         return segment;
-    }
-
-    public long startFrame() {
-        return startFrame;
     }
 }

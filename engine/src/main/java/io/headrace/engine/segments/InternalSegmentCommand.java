@@ -41,9 +41,6 @@ public sealed interface InternalSegmentCommand extends SegmentCommand.Internal {
         }
     }
 
-    /** Loads a segment into memory. */
-    record LoadSegment(long number) implements InternalSegmentCommand {}
-
     /**
      * Scans marked segments one at a time and resumes untracked work, such as work left by previous owners.
      *

@@ -28,7 +28,6 @@ final class SegmentCache {
     private static final int ATTRIBUTE_BYTES = 48;
     private static final int INCLUDED_ENTRIES = 4;
 
-    private final ChunkCatalog chunks;
     private final NodeBudget.Share share;
     private final DirtySegmentTracker dirty;
     private Map<String, Segment> byName = new HashMap<>();
@@ -42,8 +41,7 @@ final class SegmentCache {
     private long nowMillis;
 
     /** @param share sets the size in bytes above which idle segments are evicted; at least one segment is always kept */
-    SegmentCache(SegmentRows rows, ChunkCatalog chunks, NodeBudget.Share share) {
-        this.chunks = chunks;
+    SegmentCache(SegmentRows rows, NodeBudget.Share share) {
         this.share = share;
         this.dirty = new DirtySegmentTracker(rows, count(share.limit()));
     }
@@ -179,9 +177,7 @@ final class SegmentCache {
                 || segment.pipeline != null
                 || segment.recent != null
                 || segment.pinCount > 0
-                || (segment.bindings != null && segment.bindings.isInUse())
-                // A join completes without a command that would load the segment.
-                || chunks.hasJoinForSegment(segment.id);
+                || (segment.bindings != null && segment.bindings.isInUse());
     }
 
     private void link(Segment segment) {

@@ -38,10 +38,10 @@ public final class SegmentLabelBuilder {
     }
 
     /** Returns the labels for the target of a join of the segment's chunks. */
-    public static List<ChunkLabel> forJoin(Segment segment, ChunkJoin join, long committedFrame) {
+    public static List<ChunkLabel> forJoin(Segment segment, List<Chunk.Source> sources, long committedFrame) {
         Map<Long, Long> bases = new HashMap<>();
         long size = 0;
-        for (Chunk.Source source : join.sources) {
+        for (Chunk.Source source : sources) {
             bases.put(source.chunk(), size);
             size += source.length();
         }

@@ -216,7 +216,6 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 tiering.onFrameLoaded(loaded.frame(), turn);
             }
         });
-        commands.put(InternalSegmentCommand.LoadSegment.class, (load, replyTo, turn) -> state.find(load.number()));
         commands.put(InternalSegmentCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
                 .accept(turn));
         commands.put(InternalSegmentCommand.WriteInline.class, (write, replyTo, turn) -> write.task()

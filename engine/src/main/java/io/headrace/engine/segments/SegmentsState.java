@@ -68,7 +68,7 @@ public final class SegmentsState {
 
     SegmentsState(NodeBudget.Share cacheShare, RecentChangeIndex tableChanges) {
         this.tableChanges = tableChanges;
-        this.cache = new SegmentCache(rows, chunks, cacheShare);
+        this.cache = new SegmentCache(rows, cacheShare);
         registerHandlers();
     }
 

@@ -33,7 +33,10 @@ public sealed interface TierRecord extends SegmentRecord {
     @TypeId(34)
     record ChunkDeleted(long chunk) implements TierRecord {}
 
-    /** Records the intent to join a segment's chunks into a new chunk. */
+    /**
+     * Names the sources and the target of a join. {@link JoinEnded} follows in the same batch, except in logs of version
+     * 0.4.0 and earlier, which wrote this record before copying.
+     */
     @TypeId(35)
     record JoinStarted(long segment, long chunk, long epoch, List<Source> sources) implements TierRecord {
         public JoinStarted {

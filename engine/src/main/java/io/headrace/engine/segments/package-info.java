@@ -44,7 +44,7 @@
  * loads its row along with the rows that the next records require, and resumes. A marks row per segment lets a new
  * owner find pending work without reading every segment. It identifies transient segments and segments with data in the
  * log, chunks to join or a scaling policy. The snapshot contains the partition-wide state and the few chunks that are
- * being written or joined.
+ * being written.
  *
  * <p><b>Tiering</b> is implemented in {@code segments.tier}.
  */

@@ -66,7 +66,7 @@ final class CommandFormatTest {
 
     @Test
     void rejectsPartitionInternalCommands() throws Exception {
-        byte[] bytes = new CBORMapper().writeValueAsBytes(Map.of("@", "SegmentCommand$LoadSegment", "number", 1));
+        byte[] bytes = new CBORMapper().writeValueAsBytes(Map.of("@", "SegmentCommand$FrameLoaded", "frame", 1));
         assertThatThrownBy(() -> new CommandFormat<>(SegmentCommand.class).read(bytes, 0, bytes.length))
                 .isInstanceOf(IllegalArgumentException.class);
     }

@@ -15,6 +15,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import java.util.ArrayList;
@@ -25,16 +26,17 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins consecutive small chunks of a segment into larger ones, one join at a time. Each join is logged before it
- * starts. So that no partial target is left behind, this owner or the next retries the same join until its outcome is
- * known. Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
+ * Selects consecutive small chunks of a segment, which {@link ChunkCopier} joins into a larger one.
+ * Chunks left open by a previous owner or a failed write are sealed so that they can also be joined.
  */
 final class ChunkJoiner {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkJoiner.class);
@@ -57,6 +59,7 @@ final class ChunkJoiner {
     private final SegmentsState state;
     private final TierLimits limits;
     private final ChunkStorageAdapter access;
+    private final ChunkCopier copier;
     private final StorageWriter writer;
     private final Backoff backoff = ChunkStorageAdapter.newBackoff();
 
@@ -67,26 +70,25 @@ final class ChunkJoiner {
     private final Set<Long> excluded = new HashSet<>();
 
     private boolean busy;
-    private boolean isPaused;
 
-    /** Whether an abandoned join was logged since the last successful one. */
-    private boolean abandonedReported;
-
-    /** Number of the most recently attempted join. */
-    private long lastAttemptedJoin;
-
-    /** Number of the last join for which a warning was logged. */
-    private long lastWarnedJoin;
+    /** Whether a warning was logged since the last successful join. */
+    private boolean hasWarned;
 
     /** The last unsealed chunk examined by {@link #nextUnsealed}, and the time of its last complete pass. */
     private long unsealedCursor;
 
     private long lastPassMillis;
 
-    ChunkJoiner(SegmentsState state, TierLimits limits, ChunkStorageAdapter access, StorageWriter writer) {
+    ChunkJoiner(
+            SegmentsState state,
+            TierLimits limits,
+            ChunkStorageAdapter access,
+            ChunkCopier copier,
+            StorageWriter writer) {
         this.state = state;
         this.limits = limits;
         this.access = access;
+        this.copier = copier;
         this.writer = writer;
     }
 
@@ -107,11 +109,6 @@ final class ChunkJoiner {
         }
     }
 
-    /** Stops or resumes starting joins. Sealing and the join in progress continue. */
-    void setPaused(boolean value) {
-        isPaused = value;
-    }
-
     void tick(Turn<SegmentCommand, SegmentReply> turn) {
         if (busy || backoff.isBackingOff(turn.now())) {
             return;
@@ -122,14 +119,11 @@ final class ChunkJoiner {
             return;
         }
         if (!state.chunks().joins().isEmpty()) {
-            ChunkJoin join = state.chunks().joins().iterator().next();
-            if (join.startFrame() <= turn.committedFrame() && isLoaded(join)) {
-                schedule(turn, later -> join(join, later.committedFrame()));
-            }
+            schedule(turn, this::abandonInheritedJoin);
             return;
         }
         Iterator<Segment> first = candidates.iterator();
-        if (first.hasNext() && !isPaused && !writer.isFailing()) {
+        if (first.hasNext() && !copier.isReserved() && !writer.isFailing()) {
             Segment segment = first.next();
             schedule(turn, later -> planJoin(segment, later));
         }
@@ -142,25 +136,38 @@ final class ChunkJoiner {
     }
 
     private void planJoin(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
-        Collection<Chunk> run = !isPaused && candidates.contains(segment) ? findRun(segment) : List.of();
+        Collection<Chunk> run = !copier.isReserved() && candidates.contains(segment) ? findRun(segment) : List.of();
         busy = false;
-        removeCandidate(segment);
         if (run.size() < limits.minChunksPerMerge()) {
-            return;
+            removeCandidate(segment);
+        } else if (isSettled(segment, run, turn.committedFrame())) {
+            removeCandidate(segment);
+            join(segment, run, turn.committedFrame());
         }
-        List<Source> sources = run.stream()
-                .map(chunk -> new Source(chunk.number(), chunk.length()))
-                .toList();
-        new TierRecord.JoinStarted(segment.id(), access.nextNumber(), access.epoch(), sources).logTo(turn);
     }
 
-    /** Returns whether the join's segment is in memory, as required to complete the join. If not, requests a load. */
-    private boolean isLoaded(ChunkJoin join) {
-        boolean loaded = join.segment() == 0 || state.findCached(join.segment()) != null;
-        if (!loaded) {
-            access.load(join.segment());
+    /** Returns whether no chunk of a run comes from an uncommitted merge, whose data could not be labeled yet. */
+    private static boolean isSettled(Segment segment, Collection<Chunk> run, long committedFrame) {
+        ExtentList extents = Objects.requireNonNull(segment.extents());
+        Set<Long> numbers = run.stream().map(Chunk::number).collect(Collectors.toSet());
+        long settled = segment.settledLength(committedFrame);
+        for (int i = extents.count() - 1; i >= 0 && extents.offset(i) >= settled; i--) {
+            if (extents.isInChunk(i) && numbers.contains(extents.chunk(i))) {
+                return false;
+            }
         }
-        return loaded;
+        return true;
+    }
+
+    /** Ends a join whose intent an owner of version 0.4.0 or earlier has logged. Its sources are selected again. */
+    private void abandonInheritedJoin(Turn<SegmentCommand, SegmentReply> turn) {
+        ChunkJoin join = state.chunks().joins().iterator().next();
+        Segment segment = join.segment() == 0 ? null : state.find(join.segment());
+        busy = false;
+        new TierRecord.JoinEnded(join.number(), false).logTo(turn);
+        if (segment != null) {
+            addCandidate(segment);
+        }
     }
 
     /**
@@ -250,7 +257,6 @@ final class ChunkJoiner {
         return chunk.length() <= limits.rolloverBytes() / 2
                 && ((access.readableBeforeSeal() && !access.referencesLog()) || chunk.length() < LARGE_OBJECT_BYTES)
                 && !excluded.contains(chunk.number())
-                && !state.chunks().isJoining(chunk.number())
                 && !writer.isOpen(chunk.number());
     }
 
@@ -305,57 +311,64 @@ final class ChunkJoiner {
         }
     }
 
-    private void join(ChunkJoin join, long committedFrame) {
-        state.chunks()
-                .rows()
-                .requireLoaded(join.sources().stream().map(Source::chunk).toList());
-        boolean isFirstAttempt = join.epoch() == access.epoch() && join.number() != lastAttemptedJoin;
-        lastAttemptedJoin = join.number();
-        access.merge(
-                join,
-                labels(join, committedFrame),
-                (length, turn) -> {
-                    busy = false;
-                    backoff.reset();
-                    new TierRecord.JoinEnded(join.number(), true).logTo(turn);
-                    abandonedReported = false;
-                    addCandidate(join.segment());
-                },
-                (failure, turn) -> {
-                    busy = false;
-                    backoff.recordFailure(turn.now());
-                    // After UNAVAILABLE the join may still complete, so its target cannot be deleted yet.
-                    if (failure.kind() != Kind.UNAVAILABLE) {
-                        new TierRecord.JoinEnded(join.number(), false).logTo(turn);
-                        if (failure.isDamage()) {
-                            if (excluded.size() > MAX_EXCLUDED) {
-                                excluded.clear();
-                            }
-                            join.sources().forEach(source -> excluded.add(source.chunk()));
-                        }
-                        if (failure.isDamage() || failure.kind() == Kind.ALREADY_EXISTS) {
-                            addCandidate(join.segment());
-                        } else {
-                            reportAbandoned(failure);
-                        }
-                    } else if (!isFirstAttempt && lastWarnedJoin != join.number()) {
-                        lastWarnedJoin = join.number();
-                        LOG.warn(
-                                "Chunk join failed and is blocking joins for other segments; retrying:" + " {}",
-                                failure.getMessage());
-                    }
-                });
+    private void join(Segment segment, Collection<Chunk> run, long committedFrame) {
+        List<Source> sources = run.stream()
+                .map(chunk -> new Source(chunk.number(), chunk.length()))
+                .toList();
+        List<ChunkSlice> slices = run.stream()
+                .map(chunk -> new ChunkSlice(access.name(chunk), chunk.length()))
+                .toList();
+        List<ChunkLabel> labels = SegmentLabelBuilder.forJoin(segment, sources, committedFrame);
+        busy = true;
+        copier.copyChunks(segment, slices, labels, new Join(segment.id(), sources));
     }
 
-    private List<ChunkLabel> labels(ChunkJoin join, long committedFrame) {
-        Segment segment = state.findCached(join.segment());
-        return segment != null ? SegmentLabelBuilder.forJoin(segment, join, committedFrame) : List.of();
-    }
+    private final class Join implements ChunkCopier.Copy {
+        private final long segment;
+        private final List<Source> sources;
 
-    private void reportAbandoned(StorageException failure) {
-        if (!abandonedReported) {
-            abandonedReported = true;
-            LOG.warn("Storage rejected a chunk join, so small chunks may accumulate: {}", failure.getMessage());
+        Join(long segment, List<Source> sources) {
+            this.segment = segment;
+            this.sources = sources;
+        }
+
+        /** The records release every source, so a truncation must not have released one already. */
+        @Override
+        public boolean isApplicable(ExtentList extents) {
+            return sources.stream().allMatch(source -> extents.hasChunk(source.chunk()));
+        }
+
+        @Override
+        public void logResult(Chunk target, Turn<SegmentCommand, SegmentReply> turn) {
+            new TierRecord.JoinStarted(segment, target.number(), target.epoch(), sources).logTo(turn);
+            new TierRecord.JoinEnded(target.number(), true).logTo(turn);
+            hasWarned = false;
+        }
+
+        @Override
+        public void onFinished(Turn<SegmentCommand, SegmentReply> turn) {
+            busy = false;
+            backoff.reset();
+            addCandidate(segment);
+        }
+
+        @Override
+        public void onFailed(StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+            boolean isTransient = failure.kind() == Kind.UNAVAILABLE || failure.kind() == Kind.ALREADY_EXISTS;
+            if (failure.isDamage()) {
+                if (excluded.size() > MAX_EXCLUDED) {
+                    excluded.clear();
+                }
+                sources.forEach(source -> excluded.add(source.chunk()));
+            } else if (!hasWarned && (!isTransient || backoff.isFailing())) {
+                hasWarned = true;
+                LOG.warn("Failed to join chunks, so small chunks may accumulate: {}", failure.getMessage());
+            }
+            busy = false;
+            backoff.recordFailure(turn.now());
+            if (isTransient || failure.isDamage()) {
+                addCandidate(segment);
+            }
         }
     }
 }

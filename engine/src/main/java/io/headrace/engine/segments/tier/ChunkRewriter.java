@@ -12,6 +12,7 @@ import io.headrace.engine.segments.SegmentLabelBuilder;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
+import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkSlice;
 import io.headrace.tiering.StorageException;
 import java.util.ArrayList;
@@ -24,10 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@link InternalSegmentCommand.EraseTruncated}: visits every segment, and replaces each chunk that has both
- * truncated and live bytes with a copy of the live ones. Joins and spills pause meanwhile, because they would carry truncated bytes
- * into new chunks.
- *
- * <p>A copy is logged only when it is complete. After a crash it is an orphan, and the caller repeats the command.
+ * truncated and live bytes with a copy of the live ones. After a crash, the caller repeats the command.
  */
 final class ChunkRewriter {
     /** One step, which runs in its own turn and must read its rows before it changes anything. */
@@ -36,8 +34,7 @@ final class ChunkRewriter {
     private final SegmentsState state;
     private final ChunkStorageAdapter access;
     private final StorageWriter writer;
-    private final ChunkJoiner joiner;
-    private final InlineSpiller spiller;
+    private final ChunkCopier copier;
     private final InlineCheckpointScheduler checkpoints;
 
     private @Nullable ReplyTo<? super SegmentReply> caller;
@@ -54,14 +51,12 @@ final class ChunkRewriter {
             SegmentsState state,
             ChunkStorageAdapter access,
             StorageWriter writer,
-            ChunkJoiner joiner,
-            InlineSpiller spiller,
+            ChunkCopier copier,
             InlineCheckpointScheduler checkpoints) {
         this.state = state;
         this.access = access;
         this.writer = writer;
-        this.joiner = joiner;
-        this.spiller = spiller;
+        this.copier = copier;
         this.checkpoints = checkpoints;
     }
 
@@ -72,8 +67,7 @@ final class ChunkRewriter {
         }
         caller = replyTo;
         segmentId = 0;
-        joiner.setPaused(true);
-        spiller.setPaused(true);
+        copier.setReserved(true);
         long changes = state.dirtySegments().lastSequence();
         schedule(later -> prepare(changes, later), turn);
     }
@@ -93,7 +87,7 @@ final class ChunkRewriter {
     /** Writes dirty segments first, because segments are enumerated by their rows. */
     private void prepare(long changes, Turn<SegmentCommand, SegmentReply> turn) {
         Step again = later -> prepare(changes, later);
-        if (state.chunks().joins().isEmpty() && !spiller.isBusy()) {
+        if (state.chunks().joins().isEmpty() && copier.inFlight() == 0) {
             schedule(state.dirtySegments().write(changes) ? this::visitNextSegment : again, turn);
         } else {
             waiting = again;
@@ -197,43 +191,38 @@ final class ChunkRewriter {
                         extents.liveBytes(i, segment.startOffset(), segment.length())));
             }
         }
-        long target = access.nextNumber();
-        access.copy(
-                target,
-                slices,
-                SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame),
-                (length, turn) -> schedule(later -> onCopied(source, target, Math.toIntExact(length), later), turn),
-                (failure, turn) -> {
-                    new TierRecord.ChunkAbandoned(target, access.epoch()).logTo(turn);
-                    schedule(later -> onFailed(source, failure, later), turn);
-                });
-    }
+        List<ChunkLabel> labels = SegmentLabelBuilder.forRewrite(segment, source.number(), committedFrame);
+        copier.copyChunks(segment, slices, labels, new ChunkCopier.Copy() {
+            @Override
+            public boolean isApplicable(ExtentList current) {
+                return current.hasChunk(source.number());
+            }
 
-    private void onCopied(Chunk source, long target, int length, Turn<SegmentCommand, SegmentReply> turn) {
-        if (segmentUsing(source) == null) {
-            new TierRecord.ChunkAbandoned(target, access.epoch()).logTo(turn);
-        } else {
-            new TierRecord.ChunkRewritten(segmentId, source.number(), target, access.epoch(), length).logTo(turn);
-        }
-        proceed(turn);
-    }
+            @Override
+            public void logResult(Chunk target, Turn<SegmentCommand, SegmentReply> turn) {
+                new TierRecord.ChunkRewritten(
+                                segment.id(), source.number(), target.number(), target.epoch(), target.length())
+                        .logTo(turn);
+            }
 
-    private void onFailed(Chunk source, StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
-        Segment segment = segmentUsing(source);
-        if (segment == null) {
-            proceed(turn);
-        } else {
-            finish().lost("cannot erase the truncated data of " + segment.name() + ": " + failure.getMessage()
-                    + (failure.isDamage() ? "; restore the file, or truncate the stream after the damage" : ""));
-        }
+            @Override
+            public void onFinished(Turn<SegmentCommand, SegmentReply> turn) {
+                proceed(turn);
+            }
+
+            @Override
+            public void onFailed(StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+                finish().lost("cannot erase the truncated data of " + segment.name() + ": " + failure.getMessage()
+                        + (failure.isDamage() ? "; restore the file, or truncate the stream after the damage" : ""));
+            }
+        });
     }
 
     private ReplyTo<? super SegmentReply> finish() {
         ReplyTo<? super SegmentReply> replyTo = Objects.requireNonNull(caller);
         caller = null;
         liveBytes.clear();
-        joiner.setPaused(false);
-        spiller.setPaused(false);
+        copier.setReserved(false);
         return replyTo;
     }
 

@@ -5,9 +5,7 @@ import io.headrace.codecs.flow.Backoff;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.Chunk;
 import io.headrace.engine.segments.ChunkCatalog;
-import io.headrace.engine.segments.ChunkJoin;
 import io.headrace.engine.segments.ExtentList;
-import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.TierRecord;
@@ -65,11 +63,6 @@ final class ChunkStorageAdapter {
     /** Returns this owner's epoch. */
     long epoch() {
         return epoch;
-    }
-
-    /** Requests that a segment be loaded into memory. */
-    void load(long segment) {
-        tier.submitter().accept(new InternalSegmentCommand.LoadSegment(segment));
     }
 
     /** Returns whether a storage is configured. If not, methods that access it must not be called. */
@@ -209,22 +202,8 @@ final class ChunkStorageAdapter {
                         completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
-    /** Joins chunks. The source chunks' rows must be in memory. */
-    void merge(ChunkJoin target, List<ChunkLabel> labels, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
-        List<ChunkSlice> slices = target.sources().stream()
-                .map(source -> new ChunkSlice(name(source.chunk(), epochOf(source.chunk())), source.length()))
-                .toList();
-        storage()
-                .merge(
-                        name(target.number(), target.epoch()),
-                        slices,
-                        labels,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
-    }
-
     /** Copies ranges of complete chunks to a new chunk of this owner. */
-    void copy(
+    void merge(
             long target,
             List<ChunkSlice> slices,
             List<ChunkLabel> labels,
@@ -244,14 +223,6 @@ final class ChunkStorageAdapter {
         if (failure.kind() != StorageException.Kind.BAD_REQUEST) {
             new TierRecord.ChunkAbandoned(chunk, epoch).logTo(turn);
         }
-    }
-
-    private long epochOf(long chunk) {
-        Chunk row = chunks.find(chunk);
-        if (row == null) {
-            throw new IllegalStateException("join source chunk " + chunk + " does not exist");
-        }
-        return row.epoch;
     }
 
     private static void ignore(Object value) {}

@@ -13,6 +13,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsState;
 import io.headrace.engine.segments.TierRecord;
 import io.headrace.tiering.ChunkLabel;
+import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -23,8 +24,7 @@ import java.util.function.Consumer;
 
 /**
  * Keeps inline data within its {@link InlineLimits}, one segment at a time. It <em>spills</em> a segment's rows to a
- * chunk, and <em>packs</em> runs of tiny rows into one. A chunk is logged only when it is complete; after a crash it is an
- * orphan.
+ * chunk through {@link ChunkCopier}, and <em>packs</em> runs of tiny rows into one.
  */
 final class InlineSpiller {
     /** Other segments are reconsidered at their next flush, or when the partition nears its limit. */
@@ -41,13 +41,12 @@ final class InlineSpiller {
 
     private final SegmentsState state;
     private final TierContext tier;
-    private final ChunkStorageAdapter access;
+    private final ChunkCopier copier;
     private final InlineCheckpointScheduler checkpoints;
     private final Consumer<Segment> spillListener;
     private final Backoff backoff = ChunkStorageAdapter.newBackoff();
     private final Set<Long> candidates = new LinkedHashSet<>();
     private boolean isBusy;
-    private boolean isPaused;
 
     /** The total inline size when the index was last found empty. */
     private long unspillableBytes;
@@ -55,12 +54,12 @@ final class InlineSpiller {
     InlineSpiller(
             SegmentsState state,
             TierContext tier,
-            ChunkStorageAdapter access,
+            ChunkCopier copier,
             InlineCheckpointScheduler checkpoints,
             Consumer<Segment> spillListener) {
         this.state = state;
         this.tier = tier;
-        this.access = access;
+        this.copier = copier;
         this.checkpoints = checkpoints;
         this.spillListener = spillListener;
     }
@@ -80,21 +79,12 @@ final class InlineSpiller {
         return segment.inlineBytes >= tier.inlineLimits().segmentBytes();
     }
 
-    /** Stops or resumes starting work. A spill in progress continues. */
-    void setPaused(boolean value) {
-        isPaused = value;
-    }
-
-    boolean isBusy() {
-        return isBusy;
-    }
-
     boolean isFailing() {
         return backoff.isFailing();
     }
 
     void tick(Turn<SegmentCommand, SegmentReply> turn) {
-        if (isBusy || isPaused || backoff.isBackingOff(turn.now())) {
+        if (isBusy || copier.isReserved() || backoff.isBackingOff(turn.now())) {
             return;
         }
         if (candidates.isEmpty() && !isUnderPressure()) {
@@ -112,6 +102,10 @@ final class InlineSpiller {
     }
 
     private void step(Turn<SegmentCommand, SegmentReply> turn) {
+        if (copier.isReserved()) {
+            isBusy = false;
+            return;
+        }
         long largest = isUnderPressure() ? state.inline().findLargest() : 0;
         long id = largest != 0 || candidates.isEmpty()
                 ? largest
@@ -193,28 +187,29 @@ final class InlineSpiller {
         long end = extents.end(pieces.get(pieces.size() - 1), segment.length());
         List<ChunkLabel> labels =
                 SegmentLabelBuilder.forSpill(segment, pieces, checkpoints.savedBelow(), committedFrame);
-        long number = access.nextNumber();
-        segment.pin();
-        access.put(
-                number,
-                content,
-                labels,
-                (done, turn) -> {
-                    segment.unpin();
-                    backoff.reset();
-                    if (state.findCached(segment.id()) != null && segment.startOffset() < end) {
-                        new TierRecord.Spilled(segment.id(), number, access.epoch(), sources).logTo(turn);
-                        spillListener.accept(segment);
-                    } else {
-                        new TierRecord.ChunkAbandoned(number, access.epoch()).logTo(turn);
-                    }
-                    proceed(turn);
-                },
-                (failure, turn) -> {
-                    segment.unpin();
-                    backoff.recordFailure(turn.now());
-                    access.abandon(number, failure, turn);
-                    isBusy = false;
-                });
+        copier.copyBytes(segment, content, labels, new ChunkCopier.Copy() {
+            @Override
+            public boolean isApplicable(ExtentList current) {
+                return segment.startOffset() < end;
+            }
+
+            @Override
+            public void logResult(Chunk target, Turn<SegmentCommand, SegmentReply> turn) {
+                new TierRecord.Spilled(segment.id(), target.number(), target.epoch(), sources).logTo(turn);
+                spillListener.accept(segment);
+            }
+
+            @Override
+            public void onFinished(Turn<SegmentCommand, SegmentReply> turn) {
+                backoff.reset();
+                proceed(turn);
+            }
+
+            @Override
+            public void onFailed(StorageException failure, Turn<SegmentCommand, SegmentReply> turn) {
+                backoff.recordFailure(turn.now());
+                isBusy = false;
+            }
+        });
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
  * @param logBytes the number of unflushed bytes, including inline data that awaits a checkpoint in a cluster
  * @param backlogBytes the unflushed bytes plus 256 per piece, so that a limit on this value also bounds the piece count
  * @param waitingMillis the age of the oldest unflushed data tracked by this owner
- * @param chunks the number of chunks, including those pending deletion
+ * @param chunks the number of chunks, including incomplete copies and those pending deletion
  * @param inlineBytes the size of the data in rows
  * @param isDeleting whether unused chunks may still await deletion
  * @param hits the number of chunk reads that this owner served from the cache

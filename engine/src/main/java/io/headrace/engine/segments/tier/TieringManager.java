@@ -39,6 +39,7 @@ public final class TieringManager {
     private final FlushPipelineAllocator pipelines;
     private final RecentExtentCache recent;
     private final InlineCheckpointScheduler checkpoints;
+    private final ChunkCopier copier;
     private final InlineSpiller spiller;
     private final StorageWriter writer;
     private final ChunkGarbageCollector garbageCollector;
@@ -70,12 +71,13 @@ public final class TieringManager {
         this.recent = new RecentExtentCache(pipelines::capacity);
         this.checkpoints =
                 new InlineCheckpointScheduler(state.inline(), tier.options().flushMillis());
-        this.spiller = new InlineSpiller(state, tier, access, checkpoints, this::onChunkSealed);
+        this.copier = new ChunkCopier(state, access);
+        this.spiller = new InlineSpiller(state, tier, copier, checkpoints, this::onChunkSealed);
         InlineWriter inline = new InlineWriter(state, tier, checkpoints, spiller);
         this.writer = new StorageWriter(
                 state, tier, openChunks, pipelines, access, allocator, recent, inline, this::onChunkSealed);
-        this.joiner = new ChunkJoiner(state, tier.options().limits(), access, writer);
-        this.rewriter = new ChunkRewriter(state, access, writer, joiner, spiller, checkpoints);
+        this.joiner = new ChunkJoiner(state, tier.options().limits(), access, copier, writer);
+        this.rewriter = new ChunkRewriter(state, access, writer, copier, checkpoints);
         this.garbageCollector = new ChunkGarbageCollector(state.chunks(), access, writer);
         this.verifier = new ChunkVerifier(state, access, allocator);
         this.fetcher = new ChunkFetcher(
@@ -267,7 +269,7 @@ public final class TieringManager {
                 state.backlogBytes() + checkpoints.unsavedBytes(),
                 now - Math.min(writer.oldestPendingMillis(now), checkpoints.oldestMillis(now)),
                 writer.progress(),
-                (int) Math.min(state.chunks().count(), Integer.MAX_VALUE),
+                (int) Math.min(state.chunks().count() + copier.inFlight(), Integer.MAX_VALUE),
                 state.inline().bytes(),
                 garbageCollector.isBusy(),
                 fetcher.hits(),

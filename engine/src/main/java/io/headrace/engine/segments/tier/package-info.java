@@ -2,8 +2,8 @@
 
 /**
  * Moves segment data from the log to long-term storage and reads it back. {@code TieringManager} coordinates all
- * storage access: {@code StorageWriter} writes data to chunks through {@code OpenChunkManager}, {@code ChunkJoiner}
- * joins small chunks, {@code ChunkGarbageCollector} deletes unused ones, and {@code ChunkFetcher} reads them for
+ * storage access: {@code StorageWriter} writes data to chunks through {@code OpenChunkManager}, {@code ChunkCopier}
+ * copies stored data, {@code ChunkGarbageCollector} deletes unused ones, and {@code ChunkFetcher} reads them for
  * clients. All code runs on the partition's event loop and must not block. Storage responses arrive as internal
  * commands, and any resulting durable change is logged.
  *
@@ -34,9 +34,10 @@
  *       for files and 256 for HDFS, where each open chunk uses threads. Beyond the limit, and on storage where only
  *       sealed chunks are readable (S3), each flush creates a complete chunk. After a failure, the chunk is left
  *       unchanged and the data is written to a new one.
- *   <li><b>Joins.</b> Consecutive small chunks are joined unless the first is larger than the rest combined, so each
- *       byte is copied only a few times. A join is logged first and retried until its outcome is known. The storage
- *       verifies and copies the data.
+ *   <li><b>Copies.</b> Spills, joins and erasure only select data. {@code ChunkCopier} writes it to a new chunk and
+ *       then logs the result, or abandons the chunk. As with a flush, no owner resumes another's copy.
+ *   <li><b>Joins.</b> {@code ChunkJoiner} joins consecutive small chunks unless the first is larger than the rest
+ *       combined, so each byte is copied only a few times.
  *   <li><b>Erasure.</b> Truncation deletes only whole chunks. On request, {@code ChunkRewriter} replaces the partly
  *       truncated ones with copies of their live bytes.
  *   <li><b>Read-ahead.</b> {@code ReadAhead} prefetches up to 8 MiB for a sequential reader, across chunks. It stops
