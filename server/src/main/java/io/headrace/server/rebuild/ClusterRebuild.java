@@ -1,14 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.rebuild;
 
-import io.headrace.engine.log.LogStore;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LogReplacer;
 import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
-import io.headrace.persistence.rocksdb.RocksOptions;
-import io.headrace.server.StartedComponents;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.membership.ClusterMembership;
 import io.headrace.server.partition.NodePartitions;
@@ -16,95 +13,68 @@ import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterLabel;
 import io.headrace.server.storage.ClusterStorage;
-import io.headrace.server.storage.LongTermStorage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.ClaimToken;
 import io.headrace.tiering.claim.GuardedStorage;
-import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
-/** Checks the preconditions for a rebuild, opens the required storage, and runs the rebuild. */
-public final class ClusterRebuild {
+/** Rebuilds partitions of a cluster, with new logs in BookKeeper. */
+public final class ClusterRebuild extends Rebuild {
     private static final int CONNECT_MILLIS = 30_000;
-
-    private final Settings settings;
-    private final Set<String> selected;
-    private final boolean apply;
-    private final PrintStream out;
-    private final StartedComponents started = new StartedComponents();
 
     /**
      * Creates a rebuild.
      *
-     * @param selected the partitions to rebuild; empty for the whole cluster
+     * @param partitions the partitions to rebuild; empty for the whole cluster
      * @param apply false for a preview, which opens long-term storage read-only
      */
-    public ClusterRebuild(Settings settings, Set<String> selected, boolean apply, PrintStream out) {
-        this.settings = settings;
-        this.selected = selected;
-        this.apply = apply;
-        this.out = out;
+    public ClusterRebuild(Settings settings, Set<String> partitions, boolean apply, PrintStream out) {
+        super(settings, partitions, apply, out);
     }
 
-    /**
-     * Reports the data loss and, unless this is a preview, rebuilds the partitions. A failed run can be retried.
-     *
-     * @throws CommandException if a precondition is not met or a storage operation fails
-     */
-    public void run() throws InterruptedException {
-        try {
-            rebuild();
-        } catch (IOException | StorageException e) {
-            throw CommandException.failed("the rebuild failed: " + e.getMessage());
-        } finally {
-            started.stop();
-        }
-        out.printf(
-                "%n%s%n",
-                apply ? "Rebuild complete. Start the nodes, then run headrace verify." : RebuildReport.PREVIEW_NOTE);
+    @Override
+    String processes() {
+        return "the nodes";
     }
 
-    private void rebuild() throws IOException, InterruptedException {
-        URI address = LongTermStorage.configuredAddress(settings)
-                .orElseThrow(() ->
-                        CommandException.badUsage("--tier2 is required: specify the cluster's long-term storage"));
+    @Override
+    Source openSource(URI address) {
         String id = ClusterLabel.readId(address, StorageOptions.DEFAULTS)
                 .orElseThrow(() -> CommandException.failed(address + " contains no cluster data: "
                         + (StorageInspector.contents(address) == StorageInspector.Contents.STANDALONE
                                 ? "it belongs to a standalone server, so use headrace rebuild"
                                 : "mount it, or correct --tier2")));
         ChunkStorage storage = open(address);
+        ChunkStorage checkpoints = open(ClusterStorage.checkpointAddress(address));
         ClusterMetadata facts = new ClusterLabel(GuardedStorage.readOnly(storage))
                 .layout()
-                .orElseGet(() -> layoutFromSettings(id, address));
+                .orElseGet(() -> layoutFromSettings(id, checkpoints));
         List<String> all = NodePartitions.names(facts);
-        if (!all.containsAll(selected)) {
+        if (!all.containsAll(partitions)) {
             throw CommandException.badUsage(
-                    "unknown partition in " + selected + ": the cluster has " + String.join(", ", all));
+                    "unknown partition in " + partitions + ": the cluster has " + String.join(", ", all));
         }
         out.println("cluster " + id);
-        if (selected.isEmpty() && !apply) {
-            prepare(facts, storage, address, GuardedStorage::readOnly, null);
-            return;
-        }
+        return new Source(facts, storage, checkpoints, "");
+    }
 
+    @Override
+    Target openTarget(Source source) throws IOException, InterruptedException {
+        ClusterMetadata facts = source.layout();
+        String id = facts.id();
+        ChunkStorage storage = source.storage();
         String zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> CommandException.badUsage("--zookeeper is required with --apply or --partition"));
         LogOptions options = ClusterStorage.logOptions(settings, zooKeeper, ClusterSecurity.of(settings));
@@ -121,8 +91,8 @@ public final class ClusterRebuild {
         ZooKeeperTokenIssuer issuer =
                 started.add("storage tokens", new ZooKeeperTokenIssuer(options, id), ZooKeeperTokenIssuer::close);
         Optional<ClaimToken> newest = newestToken(storage, id);
-        if (selected.isEmpty()) {
-            requireNoLogs(replacer, all);
+        if (partitions.isEmpty()) {
+            requireNoLogs(replacer, NodePartitions.names(facts));
             requireUnusedStorage(storage, id);
             issuer.takeOver(newest.map(ClaimToken::generation).orElse(0L));
         } else if (!admin.metadata().equals(Optional.of(facts))
@@ -131,61 +101,26 @@ public final class ClusterRebuild {
                     + " does not have this cluster's current metadata: correct --zookeeper, or omit"
                     + " --partition to rebuild the whole cluster");
         }
-        if (!apply) {
-            prepare(facts, storage, address, GuardedStorage::readOnly, logs);
-            return;
-        }
-
-        // A conflict needs no handler: it makes the guarded storage fail.
-        StorageClaim claim = started.add(
-                "claim",
-                new StorageClaim(storage, issuer, StorageClaim.RENEWAL_INTERVAL, reason -> {}),
-                StorageClaim::close);
-        RebuildPlan plan = prepare(facts, storage, address, claim::guard, logs);
-        requireStoppedNodes(admin);
-        plan.commit(replacer::replace);
-        // Must be last: nodes cannot start on a partially rebuilt cluster while its ID is missing from ZooKeeper.
-        admin.replaceMetadata(facts);
-    }
-
-    private RebuildPlan prepare(
-            ClusterMetadata facts,
-            ChunkStorage storage,
-            URI address,
-            UnaryOperator<ChunkStorage> guard,
-            @Nullable LogStore logs)
-            throws IOException {
-        Path rows = started.add(
-                "temporary directory",
-                Files.createTempDirectory("headrace-rebuild"),
-                RocksCheckpointStore::deleteDirectory);
-        RocksCheckpointStore checkpoints = started.add(
-                "rows",
-                new RocksCheckpointStore(
-                        rows, guard.apply(open(ClusterStorage.checkpointAddress(address))), RocksOptions.DEFAULT),
-                RocksCheckpointStore::close);
-        Set<String> rebuilt = selected.isEmpty() ? Set.copyOf(NodePartitions.names(facts)) : selected;
-        RebuildPlan plan = started.add(
-                "partitions",
-                new RebuildPlan(facts, rebuilt, GuardedStorage.readOnly(storage), checkpoints, logs, out),
-                RebuildPlan::close);
-        plan.prepare();
-        return plan;
+        return new Target(issuer, logs, (plan, checkpoints) -> {
+            requireStoppedNodes(admin);
+            plan.commit(replacer::replace);
+            // Must be last: nodes cannot start on a partially rebuilt cluster while its ID is missing from ZooKeeper.
+            admin.replaceMetadata(facts);
+        });
     }
 
     private ChunkStorage open(URI address) {
         return started.add("long-term storage", ChunkStorages.open(address), ChunkStorage::close);
     }
 
-    private ClusterMetadata layoutFromSettings(String id, URI address) {
+    private ClusterMetadata layoutFromSettings(String id, ChunkStorage checkpoints) {
         if (settings.get(Settings.SEGMENTS_PARTITIONS).isEmpty()
                 || settings.get(Settings.STREAMS_PARTITIONS).isEmpty()) {
             throw CommandException.failed("the file cluster-layout in long-term storage is missing or corrupt:"
                     + " pass the cluster's --segments-partitions and --streams-partitions");
         }
         ClusterMetadata facts = ClusterMembership.layout(id, settings);
-        Set<String> stored = RocksCheckpointStore.storedPartitions(
-                GuardedStorage.readOnly(open(ClusterStorage.checkpointAddress(address))), "");
+        Set<String> stored = RocksCheckpointStore.storedPartitions(GuardedStorage.readOnly(checkpoints), "");
         if (!stored.equals(Set.copyOf(NodePartitions.names(facts)))) {
             throw CommandException.failed("the storage has checkpoints for " + stored
                     + ": correct --segments-partitions and --streams-partitions");

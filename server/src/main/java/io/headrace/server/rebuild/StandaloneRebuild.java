@@ -3,10 +3,8 @@ package io.headrace.server.rebuild;
 
 import io.headrace.persistence.journal.JournalLogStore;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
-import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.StartException;
-import io.headrace.server.StartedComponents;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.partition.PartitionCounts;
@@ -19,7 +17,6 @@ import io.headrace.server.storage.LongTermStorage;
 import io.headrace.server.storage.StandaloneLabel;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
-import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.GuardedStorage;
@@ -38,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Creates the data directory of a standalone server from its long-term storage. */
-public final class StandaloneRebuild {
+public final class StandaloneRebuild extends Rebuild {
     private static final Logger LOG = LoggerFactory.getLogger(StandaloneRebuild.class);
 
     /** Marks a directory that a rebuild may overwrite. Renaming it to {@link PartitionCounts#NAME} completes the rebuild. */
@@ -46,12 +43,8 @@ public final class StandaloneRebuild {
 
     private static final long STARTUP_CHECK_MILLIS = 10_000;
 
-    private final Settings settings;
     private final Optional<String> selected;
-    private final boolean apply;
-    private final PrintStream out;
     private final Path data;
-    private final StartedComponents started = new StartedComponents();
 
     /**
      * Creates a rebuild.
@@ -60,10 +53,8 @@ public final class StandaloneRebuild {
      * @param apply false for a preview, which only reads long-term storage
      */
     public StandaloneRebuild(Settings settings, Optional<String> selected, boolean apply, PrintStream out) {
-        this.settings = settings;
+        super(settings, Set.of(), apply, out);
         this.selected = selected;
-        this.apply = apply;
-        this.out = out;
         this.data = settings.get(Settings.DATA).toAbsolutePath();
     }
 
@@ -92,28 +83,13 @@ public final class StandaloneRebuild {
         }
     }
 
-    /**
-     * Reports the data loss and, unless this is a preview, creates the data directory. A failed run can be retried.
-     *
-     * @throws CommandException if a precondition is not met or a storage operation fails
-     */
-    public void run() throws InterruptedException {
-        try {
-            rebuild();
-        } catch (IOException | StorageException e) {
-            throw CommandException.failed("the rebuild failed: " + e.getMessage());
-        } finally {
-            started.stop();
-        }
-        out.printf(
-                "%n%s%n",
-                apply ? "Rebuild complete. Start the server, then run headrace verify." : RebuildReport.PREVIEW_NOTE);
+    @Override
+    String processes() {
+        return "the server";
     }
 
-    private void rebuild() throws IOException, InterruptedException {
-        URI address = LongTermStorage.configuredAddress(settings)
-                .orElseThrow(
-                        () -> CommandException.badUsage("--tier2 is required: specify the server's long-term storage"));
+    @Override
+    Source openSource(URI address) {
         if (apply) {
             requireNoServerData();
         }
@@ -127,11 +103,7 @@ public final class StandaloneRebuild {
         StandaloneLabel label = new StandaloneLabel(readOnly, id);
         ClusterMetadata layout = label.layout().orElseGet(() -> layoutFromSettings(id, readOnly, label));
         out.println("server " + id);
-        if (apply) {
-            createDirectory(layout, storage, label);
-        } else {
-            prepare(layout, readOnly, openCheckpoints(readOnly, label));
-        }
+        return new Source(layout, storage, storage, label.directory());
     }
 
     private void requireNoServerData() {
@@ -169,8 +141,10 @@ public final class StandaloneRebuild {
                                 + stored));
     }
 
-    private void createDirectory(ClusterMetadata layout, ChunkStorage storage, StandaloneLabel label)
-            throws IOException, InterruptedException {
+    @Override
+    Target openTarget(Source source) throws IOException, InterruptedException {
+        ClusterMetadata layout = source.layout();
+        ChunkStorage storage = source.storage();
         lockDirectory();
         out.printf("checking for up to %d s that no server uses the storage%n", StorageInspector.WATCH_SECONDS);
         if (StorageInspector.isInUse(storage, layout.id()::equals)) {
@@ -180,24 +154,15 @@ public final class StandaloneRebuild {
         Path journal = recreate("journal");
         ChunkStorage local = started.add(
                 "chunks", ChunkStorages.open(recreate(LocalJournal.CHECKPOINTS).toUri()), ChunkStorage::close);
-        // A conflict needs no handler: it makes the guarded storage fail.
-        StorageClaim claim = started.add(
-                "claim",
-                new StorageClaim(
-                        storage,
-                        LocalClaims.takeOver(layout.id(), local, storage),
-                        StorageClaim.RENEWAL_INTERVAL,
-                        reason -> {}),
-                StorageClaim::close);
-        RocksCheckpointStore checkpoints = openCheckpoints(claim.guard(storage), label);
-        RebuildPlan plan = prepare(layout, GuardedStorage.readOnly(storage), checkpoints);
-        // The server would never delete files of an earlier era from its directory.
-        checkpoints.stopSharingFiles();
-        plan.commit((partition, epoch, checkpoint) ->
-                JournalLogStore.createLog(journal, partition, epoch, checkpoints.copy(partition, checkpoint, local)));
-        AtomicFileWriter.syncDirectory(data);
-        Files.move(data.resolve(INCOMPLETE), data.resolve(PartitionCounts.NAME), StandardCopyOption.ATOMIC_MOVE);
-        AtomicFileWriter.syncDirectory(data);
+        return new Target(LocalClaims.takeOver(layout.id(), local, storage), null, (plan, checkpoints) -> {
+            // The server would never delete files of an earlier era from its directory.
+            checkpoints.stopSharingFiles();
+            plan.commit((partition, epoch, checkpoint) -> JournalLogStore.createLog(
+                    journal, partition, epoch, checkpoints.copy(partition, checkpoint, local)));
+            AtomicFileWriter.syncDirectory(data);
+            Files.move(data.resolve(INCOMPLETE), data.resolve(PartitionCounts.NAME), StandardCopyOption.ATOMIC_MOVE);
+            AtomicFileWriter.syncDirectory(data);
+        });
     }
 
     private void lockDirectory() throws IOException {
@@ -212,25 +177,5 @@ public final class StandaloneRebuild {
     private Path recreate(String name) throws IOException {
         RocksCheckpointStore.deleteDirectory(data.resolve(name));
         return Files.createDirectory(data.resolve(name));
-    }
-
-    private RocksCheckpointStore openCheckpoints(ChunkStorage storage, StandaloneLabel label) throws IOException {
-        Path rows = started.add(
-                "temporary directory",
-                Files.createTempDirectory("headrace-rebuild"),
-                RocksCheckpointStore::deleteDirectory);
-        return started.add(
-                "rows",
-                new RocksCheckpointStore(rows, storage, label.directory(), RocksOptions.DEFAULT),
-                RocksCheckpointStore::close);
-    }
-
-    private RebuildPlan prepare(ClusterMetadata layout, ChunkStorage storage, RocksCheckpointStore checkpoints) {
-        RebuildPlan plan = started.add(
-                "partitions",
-                new RebuildPlan(layout, Set.copyOf(NodePartitions.names(layout)), storage, checkpoints, null, out),
-                RebuildPlan::close);
-        plan.prepare();
-        return plan;
     }
 }

@@ -7,7 +7,7 @@
  *
  * <p>{@code headrace rebuild} does the same for a standalone server, from the copies of its checkpoints. The new data directory inherits
  * the server's ID and takes over its claim, which locks out the old directory. The result is stored in long-term storage before it is
- * copied to the directory, so that a later rebuild knows the era of every chunk.
+ * copied to the directory, so that a later rebuild knows the era of every chunk. Both commands follow the flow in {@code Rebuild}.
  *
  * <p>Data that was flushed after a checkpoint is found through the labels in its chunks:
  *
