@@ -74,9 +74,10 @@ final class WriteOnceStorageTest {
 
     @Test
     void storesReloadedDataByReference() throws Exception {
-        start(Map.of("tier2", "none"));
+        start();
         MarkedSegment old = write("s/old");
         stop();
+        assertThat(old.filesIn(files.data())).as("not flushed yet").isNotEmpty().isSubsetOf(files.journal());
 
         start();
         displaceJournalAndStop();
@@ -199,12 +200,6 @@ final class WriteOnceStorageTest {
         for (ReconnectingWriter writer : busy) {
             writer.assertStored(client);
         }
-    }
-
-    @Test
-    void compactionFailsWithoutLongTermStorage() throws Exception {
-        start(Map.of("tier2", "none"));
-        assertThat(run(1, "compact")).contains("compaction failed", "long-term storage is disabled (--tier2 none)");
     }
 
     @Test

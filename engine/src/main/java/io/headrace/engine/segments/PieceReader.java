@@ -40,15 +40,14 @@ final class PieceReader {
 
     private final BufferGatherer gatherer;
     private final InlineDataStore inline;
-    private final @Nullable ChunkFetcher chunks;
+    private final ChunkFetcher chunks;
 
     /** The last frame read, or 0 if none. Cached so that many small pieces in one frame need a single lookup. */
     private long frame;
 
     private @Nullable ByteBuf frameBytes;
 
-    /** @param chunks the reader for long-term storage, or null if none is configured */
-    PieceReader(ByteBufAllocator allocator, InlineDataStore inline, @Nullable ChunkFetcher chunks) {
+    PieceReader(ByteBufAllocator allocator, InlineDataStore inline, ChunkFetcher chunks) {
         this.inline = inline;
         this.gatherer = new BufferGatherer(allocator, size -> allocator.buffer(size, size));
         this.chunks = chunks;
@@ -69,10 +68,8 @@ final class PieceReader {
         long requiredFrame = gather(segment, extents, first, offset, Math.min(segment.length, offset + limit), turn);
         if (!gatherer.isEmpty()) {
             ByteBuf bytes = gatherer.build();
-            if (chunks != null) {
-                // Read ahead only after the blocks are retained; otherwise their memory could be reused.
-                chunks.readAhead(extents, offset + bytes.readableBytes(), segment.length, turn);
-            }
+            // Read ahead only after the blocks are retained; otherwise their memory could be reused.
+            chunks.readAhead(extents, offset + bytes.readableBytes(), segment.length, turn);
             return new Data(bytes, requiredFrame);
         }
         if (extents.isInline(first)) {
@@ -133,7 +130,7 @@ final class PieceReader {
         }
         if (extents.isInChunk(index)) {
             int recent = RecentExtentCache.gather(segment, position, length, gatherer, turn);
-            return recent > 0 || chunks == null
+            return recent > 0
                     ? recent
                     : chunks.gather(extents.chunk(index), extents.chunkOffset(index) + pieceOffset, length, gatherer);
         }

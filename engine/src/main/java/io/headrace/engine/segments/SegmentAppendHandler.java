@@ -6,20 +6,16 @@ import io.headrace.engine.partition.Turn;
 import io.headrace.engine.segments.tier.TieringManager;
 import io.netty.buffer.ByteBuf;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Binds writers to connections and appends their data. */
 final class SegmentAppendHandler {
     private final BindingRegistry connections;
     private final SegmentLoadTracker loads;
     private final SegmentReadHandler reads;
-    private final @Nullable TieringManager tiering;
+    private final TieringManager tiering;
 
     SegmentAppendHandler(
-            BindingRegistry connections,
-            SegmentLoadTracker loads,
-            SegmentReadHandler reads,
-            @Nullable TieringManager tiering) {
+            BindingRegistry connections, SegmentLoadTracker loads, SegmentReadHandler reads, TieringManager tiering) {
         this.connections = connections;
         this.loads = loads;
         this.reads = reads;
@@ -83,9 +79,7 @@ final class SegmentAppendHandler {
             segment.bindings.stagedEvents.scan(command.data());
         }
         loads.recordAppend(segment, command.data().readableBytes(), command.eventCount(), turn);
-        if (tiering != null) {
-            tiering.onAppended(segment, turn);
-        }
+        tiering.onAppended(segment, turn);
         reads.wake(segment, turn);
         turn.reply(replyTo, new SegmentReply.Appended(writer, command.eventNumber(), previous, segment.length));
     }
@@ -111,9 +105,7 @@ final class SegmentAppendHandler {
             reply = new SegmentReply.ConditionFailed(writer, offset);
         } else {
             log(segment, writer, offset, 1, command.data(), turn);
-            if (tiering != null) {
-                tiering.onAppended(segment, turn);
-            }
+            tiering.onAppended(segment, turn);
             reads.wake(segment, turn);
             reply = SegmentReply.Ok.INSTANCE;
         }

@@ -21,14 +21,14 @@ final class SegmentMergeHandler {
     private final BindingRegistry connections;
     private final SegmentReadHandler reads;
     private final SegmentLoadTracker loads;
-    private final @Nullable TieringManager tiering;
+    private final TieringManager tiering;
 
     SegmentMergeHandler(
             SegmentsState state,
             BindingRegistry connections,
             SegmentReadHandler reads,
             SegmentLoadTracker loads,
-            @Nullable TieringManager tiering) {
+            TieringManager tiering) {
         this.state = state;
         this.connections = connections;
         this.reads = reads;
@@ -176,10 +176,8 @@ final class SegmentMergeHandler {
             }
             bindings.mergeFrame = target.lastChangeFrame;
         }
-        if (tiering != null) {
-            tiering.onSegmentRemoved(source, turn);
-            tiering.onMerged(target, turn);
-        }
+        tiering.onSegmentRemoved(source, turn);
+        tiering.onMerged(target, turn);
         reads.rejectAll(source, turn);
         connections.detach(source);
     }

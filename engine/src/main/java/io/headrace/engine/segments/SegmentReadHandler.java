@@ -9,7 +9,6 @@ import io.headrace.engine.segments.tier.ChunkFetcher;
 import io.headrace.engine.state.NotInMemory;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import org.jspecify.annotations.Nullable;
 
 /** Serves reads immediately if the data is in memory, or otherwise once it has been loaded or appended. */
 final class SegmentReadHandler {
@@ -24,14 +23,11 @@ final class SegmentReadHandler {
     private final PieceReader reader;
     private final BindingRegistry connections;
     private final DamageTable damage;
-    private final @Nullable ChunkFetcher chunks;
+    private final ChunkFetcher chunks;
 
     /** @param chunks the reader for long-term storage, or null if none is configured */
     SegmentReadHandler(
-            ByteBufAllocator allocator,
-            BindingRegistry connections,
-            SegmentsState state,
-            @Nullable ChunkFetcher chunks) {
+            ByteBufAllocator allocator, BindingRegistry connections, SegmentsState state, ChunkFetcher chunks) {
         this.reader = new PieceReader(allocator, state.inline(), chunks);
         this.connections = connections;
         this.damage = state.damage();
@@ -152,7 +148,8 @@ final class SegmentReadHandler {
             throw new NotInMemory(missing.rows());
         } else if (result instanceof PieceReader.InFrame missing) {
             turn.executeWhenLoaded(missing.frame(), command, replyTo);
-        } else if (result instanceof PieceReader.InChunk missing && chunks != null) {
+        } else {
+            PieceReader.InChunk missing = (PieceReader.InChunk) result;
             ChunkDamage found = chunks.damageAt(missing.chunk(), missing.offset());
             if (found == null) {
                 chunks.executeWhenLoaded(missing.chunk(), missing.offset(), command, replyTo, turn);
@@ -161,8 +158,6 @@ final class SegmentReadHandler {
                 turn.replyConfirmed(
                         replyTo, new SegmentReply.Damaged(damage.report(segment, command.offset(), found, turn)));
             }
-        } else {
-            replyTo.lost("data is in long-term storage, but no long-term storage is configured");
         }
     }
 }

@@ -47,7 +47,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private final SegmentLoadTracker loads;
     private final SegmentReadHandler reads;
     private final SegmentMergeHandler merges;
-    private final @Nullable TieringManager tiering;
+    private final TieringManager tiering;
     private final SegmentAppendHandler appends;
     private final TableWatchHandler watches;
     private final TableSegmentHandler tables;
@@ -55,14 +55,14 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private final AttributeCleaner attributes;
     private final SessionLeaseTable sessions = new SessionLeaseTable();
 
-    /** Creates a state machine without load reporting or long-term storage. */
+    /** Creates a state machine without load reporting, whose storage is {@linkplain TierContext#offline offline}. */
     public SegmentsMachine(ByteBufAllocator allocator) {
-        this(allocator, LoadOptions.DEFAULT, SegmentLoadListener.NONE, null);
+        this(allocator, LoadOptions.DEFAULT, SegmentLoadListener.NONE, TierContext.offline());
     }
 
     /** Creates a state machine with {@link SegmentMemoryLimits#DEFAULT}. */
     public SegmentsMachine(
-            ByteBufAllocator allocator, LoadOptions options, SegmentLoadListener reports, @Nullable TierContext tier) {
+            ByteBufAllocator allocator, LoadOptions options, SegmentLoadListener reports, TierContext tier) {
         this(allocator, options, reports, tier, SegmentMemoryLimits.DEFAULT);
     }
 
@@ -71,22 +71,22 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
      *
      * @param allocator allocates buffers for read replies that require a copy
      * @param reports receives load reports for segments with a scaling policy
-     * @param tier the long-term storage to flush to, or null to keep all data in the log
+     * @param tier the long-term storage to flush to
      * @param memory the heap limits for segments
      */
     public SegmentsMachine(
             ByteBufAllocator allocator,
             LoadOptions options,
             SegmentLoadListener reports,
-            @Nullable TierContext tier,
+            TierContext tier,
             SegmentMemoryLimits memory) {
         this.connections = new BindingRegistry(memory.pinnedBudget().newShare(memory.pinnedBytes()));
         this.cacheShare = memory.idleBudget().newShare(memory.idleBytes());
         RecentChangeIndex tableChanges = new RecentChangeIndex(memory.newTableChangeShare());
         this.state = new SegmentsState(cacheShare, tableChanges);
         this.loads = new SegmentLoadTracker(state, options, reports);
-        this.tiering = tier == null ? null : new TieringManager(state, tier, allocator, this::executeOrDefer);
-        this.reads = new SegmentReadHandler(allocator, connections, state, tiering == null ? null : tiering.fetcher());
+        this.tiering = new TieringManager(state, tier, allocator, this::executeOrDefer);
+        this.reads = new SegmentReadHandler(allocator, connections, state, tiering.fetcher());
         this.merges = new SegmentMergeHandler(state, connections, reads, loads, tiering);
         this.appends = new SegmentAppendHandler(connections, loads, reads, tiering);
         this.watches = new TableWatchHandler(tableChanges, memory.pinnedBudget().newShare(memory.pinnedBytes()));
@@ -191,30 +191,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                         replyTo,
                         new SegmentReply.DamageList(
                                 state.damage().all(), Math.max(0, state.bytes() - state.logBytes()))));
-        commands.put(
-                SegmentCommand.Verify.class,
-                tiering != null
-                        ? tiering::verify
-                        : (verify, replyTo, turn) -> replyTo.lost("no long-term storage is configured"));
-        commands.put(
-                InternalSegmentCommand.EraseTruncated.class,
-                tiering != null
-                        ? tiering::eraseTruncated
-                        : (erase, replyTo, turn) -> replyTo.lost("no long-term storage is configured"));
+        commands.put(SegmentCommand.Verify.class, tiering::verify);
+        commands.put(InternalSegmentCommand.EraseTruncated.class, tiering::eraseTruncated);
         commands.put(
                 InternalSegmentCommand.CleanUpConnection.class,
                 (cleanUp, replyTo, turn) -> disconnect(cleanUp.connection(), turn));
         commands.put(InternalSegmentCommand.StorageCompleted.class, (completed, replyTo, turn) -> {
-            if (tiering != null) {
-                turn.mustSucceed();
-                tiering.processCompletions(turn);
-            }
+            turn.mustSucceed();
+            tiering.processCompletions(turn);
         });
         commands.put(InternalSegmentCommand.FrameLoaded.class, (loaded, replyTo, turn) -> {
-            if (tiering != null) {
-                turn.mustSucceed();
-                tiering.onFrameLoaded(loaded.frame(), turn);
-            }
+            turn.mustSucceed();
+            tiering.onFrameLoaded(loaded.frame(), turn);
         });
         commands.put(InternalSegmentCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
                 .accept(turn));
@@ -280,9 +268,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     }
 
     private void disconnect(long connection, Turn<SegmentCommand, SegmentReply> turn) {
-        if (tiering != null) {
-            tiering.fetcher().disconnect(connection);
-        }
+        tiering.fetcher().disconnect(connection);
         for (Segment segment : connections.disconnect(connection)) {
             delete(segment, turn);
         }
@@ -316,11 +302,11 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
         } else if (segment.isTransient && (segment.bindings == null || segment.bindings.owner == null)) {
             delete(segment, turn);
-        } else if (tiering != null) {
+        } else {
             tiering.onSegmentScanned(segment, turn);
             state.onScanned(segment);
         }
-        if (tiering != null && scan.marks() == TieringManager.MARKS && (marked.next() == 0 || tiering.isFull())) {
+        if (scan.marks() == TieringManager.MARKS && (marked.next() == 0 || tiering.isFull())) {
             tiering.finishScan(marked.next() == 0 ? 0 : Math.max(marked.segment(), scan.from()));
         } else if (marked.next() > 0) {
             turn.executeLater(
@@ -524,9 +510,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     private void delete(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.Delete(segment.id, turn.now()).logTo(turn);
         loads.removeMeter(segment);
-        if (tiering != null) {
-            tiering.onSegmentRemoved(segment, turn);
-        }
+        tiering.onSegmentRemoved(segment, turn);
         reads.rejectAll(segment, turn);
         watches.wake(segment, turn);
         connections.detach(segment);
@@ -577,9 +561,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         state.cache().onRecovered(turn.now());
         loads.onRecovered(turn.now());
         attributes.onRecovered(turn.now());
-        if (tiering != null) {
-            tiering.onRecovered(turn);
-        }
+        tiering.onRecovered(turn);
         turn.executeLater(
                 new InternalSegmentCommand.ScanSegments(
                         1, SegmentRows.TRANSIENT, state.dirtySegments().lastSequence()),
@@ -593,9 +575,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         sessions.tick(turn.now());
         loads.tick(turn);
         watches.tick(turn);
-        if (tiering != null) {
-            tiering.tick(turn);
-        }
+        tiering.tick(turn);
     }
 
     @Override
@@ -610,7 +590,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
 
     @Override
     public boolean pollCheckpointRequest() {
-        return tiering != null && tiering.pollCheckpointRequest();
+        return tiering.pollCheckpointRequest();
     }
 
     @Override
@@ -627,9 +607,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             connections.onPartitionLost(reason);
             watches.onPartitionLost(reason);
         } finally {
-            if (tiering != null) {
-                tiering.onPartitionLost(reason);
-            }
+            tiering.onPartitionLost(reason);
         }
     }
 

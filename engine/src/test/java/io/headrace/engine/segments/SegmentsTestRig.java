@@ -8,6 +8,7 @@ import io.headrace.engine.partition.Partition;
 import io.headrace.engine.partition.PartitionListener;
 import io.headrace.engine.partition.PartitionOptions;
 import io.headrace.engine.partition.ReplyTo;
+import io.headrace.engine.segments.tier.TierContext;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -108,7 +109,7 @@ final class SegmentsTestRig implements AutoCloseable {
                 ByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
                 (segment, load) -> reports.add(new Report(segment, load)),
-                null,
+                TierContext.offline(),
                 SegmentMemoryLimits.ofIdle(CACHED_SEGMENTS));
     }
 

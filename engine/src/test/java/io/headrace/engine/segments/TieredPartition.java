@@ -28,7 +28,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A test partition with an in-memory log and a real long-term storage that responds from its own threads. The event
@@ -53,7 +52,7 @@ final class TieredPartition implements AutoCloseable {
     /** Whether the partition was lost because of a failed allocation. */
     boolean isLost;
 
-    private @Nullable ChunkStorage storage;
+    private ChunkStorage storage;
     private final TierOptions options;
     private final TierBudgets blocks;
     private final boolean inLockstep;
@@ -77,25 +76,24 @@ final class TieredPartition implements AutoCloseable {
     private Partition<SegmentCommand, SegmentReply> partition;
     private boolean serving;
 
-    TieredPartition(@Nullable ChunkStorage storage) {
+    TieredPartition(ChunkStorage storage) {
         this(storage, OPTIONS, TierBudgets.ofBlockCache(BLOCK_CACHE_BYTES));
     }
 
-    TieredPartition(@Nullable ChunkStorage storage, TierOptions options, TierBudgets blocks) {
+    TieredPartition(ChunkStorage storage, TierOptions options, TierBudgets blocks) {
         this(storage, options, blocks, false);
     }
 
     /** Creates a partition whose task order is independent of storage and test speed, for tests that assert counts. */
-    static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options) {
+    static TieredPartition inLockstep(ChunkStorage storage, TierOptions options) {
         return inLockstep(storage, options, BLOCK_CACHE_BYTES);
     }
 
-    static TieredPartition inLockstep(@Nullable ChunkStorage storage, TierOptions options, long blockCacheBytes) {
+    static TieredPartition inLockstep(ChunkStorage storage, TierOptions options, long blockCacheBytes) {
         return new TieredPartition(storage, options, TierBudgets.ofBlockCache(blockCacheBytes), true);
     }
 
-    private TieredPartition(
-            @Nullable ChunkStorage storage, TierOptions options, TierBudgets blocks, boolean inLockstep) {
+    private TieredPartition(ChunkStorage storage, TierOptions options, TierBudgets blocks, boolean inLockstep) {
         this.inLockstep = inLockstep;
         this.storage = storage;
         this.options = options;
@@ -138,7 +136,7 @@ final class TieredPartition implements AutoCloseable {
                 SegmentLoadListener.NONE,
                 new TierContext(
                         "segments-0",
-                        inLockstep && storage != null ? LockstepStorage.of(storage, tasks::add) : storage,
+                        inLockstep ? LockstepStorage.of(storage, tasks::add) : storage,
                         tasks::add,
                         command -> tasks.add(() -> partition.submit(command, ignored)),
                         options,
@@ -215,8 +213,8 @@ final class TieredPartition implements AutoCloseable {
         partition = start();
     }
 
-    /** Crashes the current owner and starts a new one with the given storage, which may be null. */
-    void restartWith(@Nullable ChunkStorage next) {
+    /** Crashes the current owner and starts a new one with the given storage. */
+    void restartWith(ChunkStorage next) {
         storage = next;
         crash();
     }

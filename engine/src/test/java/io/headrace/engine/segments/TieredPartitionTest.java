@@ -11,6 +11,7 @@ import io.headrace.tiering.CallbackExecutor;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.FaultyChunkStorage;
+import io.headrace.tiering.OfflineStorage;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.StorageException.Kind;
 import io.netty.buffer.ByteBuf;
@@ -82,9 +83,9 @@ class TieredPartitionTest {
     }
 
     @Test
-    void runsWithoutStorageUnlessDataWasFlushed() {
+    void flushesDataThatWasWrittenWithoutStorage() {
         try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = new TieredPartition(null)) {
+                TieredPartition partition = new TieredPartition(OfflineStorage.INSTANCE)) {
             partition.open("a/b/0");
             for (int i = 0; i < 20; i++) {
                 partition.append("a/b/0", 100_000);
@@ -92,16 +93,11 @@ class TieredPartitionTest {
             partition.runUntil(
                     "all data is reported as unflushed",
                     () -> partition.status.logBytes() == partition.length("a/b/0"));
-            assertThat(partition.status.state()).isEqualTo(TierStatus.State.NONE);
-            partition.restartWith(null);
+            assertThat(partition.status.state()).isEqualTo(TierStatus.State.STARTING);
+            partition.restartWith(OfflineStorage.INSTANCE);
             partition.assertContents("a/b/0", 0);
             partition.restartWith(storage);
             partition.awaitFlushed();
-            partition.restartWith(null);
-            partition.runUntil(
-                    "the storage mismatch is detected",
-                    () -> partition.status.state() == TierStatus.State.WRONG_STORAGE);
-            assertThat(partition.status.problem()).contains("started without long-term storage");
             partition.restartWith(storage);
             partition.assertContents("a/b/0", 0);
         }
@@ -186,7 +182,7 @@ class TieredPartitionTest {
     void flushesNewDataFromMemoryWhileReloadingOldData() {
         TierOptions options = new TierOptions(64 << 10, 1, 1 << 30, TierLimits.DEFAULT);
         try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = TieredPartition.inLockstep(null, options)) {
+                TieredPartition partition = TieredPartition.inLockstep(OfflineStorage.INSTANCE, options)) {
             partition.open("a/b/busy");
             int frames = 400;
             for (int i = 0; i < frames; i++) {
@@ -278,7 +274,7 @@ class TieredPartitionTest {
         TierLimits limits = new TierLimits(256 << 10, 16 << 20, 1 << 20, 4, 2, 200, 3);
         TierOptions options = new TierOptions(64 << 10, 20, 1 << 20, limits);
         try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = TieredPartition.inLockstep(null, options)) {
+                TieredPartition partition = TieredPartition.inLockstep(OfflineStorage.INSTANCE, options)) {
             IntStream.range(0, segments).forEach(i -> partition.open("a/b/" + i));
             for (int round = 0; round < rounds; round++) {
                 IntStream.range(0, segments).forEach(i -> partition.append("a/b/" + i, 1_000));
@@ -297,7 +293,7 @@ class TieredPartitionTest {
     @Test
     void resumesFlushOnNextOwnerAfterOutOfMemory() {
         try (ChunkStorage storage = fileStorage();
-                TieredPartition partition = new TieredPartition(null)) {
+                TieredPartition partition = new TieredPartition(OfflineStorage.INSTANCE)) {
             partition.open("a/b/0");
             partition.append("a/b/0", 100_000);
             partition.restartWith(storage);

@@ -98,9 +98,9 @@ final class ClusterChecks {
     void checkStorage(boolean hasNodes, Findings findings) {
         String check = StorageCheck.NAME;
         String advice = "configure storage shared by all nodes with --" + Settings.TIER2.name();
-        URI tier = settings.get(Settings.TIER2).orElse(Settings.NO_TIER2);
-        if (!tier.equals(Settings.NO_TIER2)) {
-            StorageCheck.run(tier, clusterId, findings);
+        Optional<URI> tier = settings.get(Settings.TIER2);
+        if (tier.isPresent()) {
+            StorageCheck.run(tier.get(), clusterId, findings);
         } else if (hasNodes) {
             findings.warning(check, "not configured, but required to start a node", advice);
         } else {

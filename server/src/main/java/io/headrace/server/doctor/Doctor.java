@@ -53,9 +53,8 @@ public final class Doctor {
         if (controller.isPresent()) {
             ClientChecks.checkHealth(controller.get(), login, findings);
         }
-        settings.get(Settings.TIER2)
-                .filter(address -> !address.equals(Settings.NO_TIER2))
-                .ifPresent(address -> StorageCheck.run(address, Optional.empty(), findings));
+        settings.get(Settings.TIER2).ifPresent(address -> StorageCheck.run(address, Optional.empty(), findings));
+
         return findings;
     }
 

@@ -6,7 +6,6 @@ import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.cli.Version;
 import io.headrace.server.storage.LocalJournal;
 import io.headrace.server.storage.LongTermStorage;
-import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
@@ -101,7 +100,7 @@ public final class HealthReporter {
                             "offsets " + range.from() + " to " + range.to() + " are damaged: " + range.cause())));
         });
         tier2.claim()
-                .flatMap(StorageClaim::failure)
+                .failure()
                 .ifPresent(error -> problems.add(new Problem(Problem.Kind.STORAGE_FAILS, "long-term storage", error)));
         tier2.retainedFiles().ifPresent(files -> files.problems()
                 .forEach((subject, error) -> problems.add(new Problem(Problem.Kind.CLEANING_BLOCKED, subject, error))));

@@ -116,9 +116,6 @@ final class LocalCluster {
     }
 
     private ServerAddresses start() throws IOException, InterruptedException {
-        if (settings.get(Settings.TIER2).filter(Settings.NO_TIER2::equals).isPresent()) {
-            throw new StartException("a cluster requires long-term storage; set --tier2 to a URI or omit it");
-        }
         Files.createDirectories(directory);
         if (settings.get(Settings.SECURITY).isSecured()) {
             Path certificate = ClusterSecurity.prepare(directory.resolve("security"), List.of("127.0.0.1"));

@@ -174,8 +174,7 @@ public final class ClusterNode {
 
         LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts());
         BookKeeperLogStore logs = started.add("logs", storage.connectLogs(), BookKeeperLogStore::close);
-        RocksCheckpointStore checkpoints =
-                storage.openCheckpoints(data, tier2.claim().orElseThrow());
+        RocksCheckpointStore checkpoints = storage.openCheckpoints(data, tier2.claim());
         ZooKeeperRegistry registry = started.add(
                 "registry", ZooKeeperRegistry.start(zooKeeper, sessionMillis, session), ZooKeeperRegistry::close);
 
@@ -211,8 +210,8 @@ public final class ClusterNode {
         all.state.addListener(startBalancer(vertx, self.node(), registry, partitions, host));
         registry.listen(all.state);
         DiskProbe disk = started.add("disk probe", DiskProbe.start(data), DiskProbe::close);
-        NodeConditionMonitor condition = new NodeConditionMonitor(
-                self.node(), host, logs.prober(), disk, tier2.claim().orElseThrow(), checkpoints);
+        NodeConditionMonitor condition =
+                new NodeConditionMonitor(self.node(), host, logs.prober(), disk, tier2.claim(), checkpoints);
         scheduleConditionCheck(vertx, keeper, condition);
 
         ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);

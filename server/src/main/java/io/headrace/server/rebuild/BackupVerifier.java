@@ -117,9 +117,9 @@ public final class BackupVerifier {
 
     private void openLongTermStorage(ChunkStorage checkpoints) {
         Path inside = data.resolve("tier2");
-        URI address = settings.get(Settings.TIER2).orElse(Files.exists(inside) ? inside.toUri() : Settings.NO_TIER2);
-        if (!address.equals(Settings.NO_TIER2)) {
-            ChunkStorage storage = open(address);
+        Optional<URI> address = settings.get(Settings.TIER2);
+        if (address.isPresent() || Files.exists(inside)) {
+            ChunkStorage storage = open(address.orElse(inside.toUri()));
             StorageClaim.findConflict(storage, LocalClaims.longTermIssuer(checkpoints, storage, Optional.empty()))
                     .ifPresent(this::report);
             longTerm = Optional.of(new SyncChunkClient(storage));

@@ -14,6 +14,7 @@ import io.headrace.engine.segments.LoadOptions;
 import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.state.LayeredState;
 import io.headrace.engine.state.LoadedRows;
 import io.headrace.engine.state.NotInMemory;
@@ -72,7 +73,7 @@ final class OfflinePartition implements AutoCloseable {
                 ByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
-                null,
+                TierContext.offline(),
                 new SegmentMemoryLimits(CACHE_BYTES, CACHE_BYTES));
     }
 

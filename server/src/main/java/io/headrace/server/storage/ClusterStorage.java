@@ -102,7 +102,7 @@ public final class ClusterStorage {
                 LongTermStorage::close);
         ClusterLabel label = tier2.clusterLabel();
         // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
-        StorageClaim claim = tier2.claim().orElseThrow();
+        StorageClaim claim = tier2.claim();
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, (int) STARTUP_TIMEOUT.toMillis())) {
             label.verify(facts.id());
             claim.join(admin::verifyStorage, admin::hasNodes);

@@ -41,7 +41,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -76,8 +75,8 @@ public final class LongTermStorage implements AutoCloseable {
     private static final int SEALED_FLUSH_DELAY_FACTOR = 6;
 
     private final URI address;
-    private final @Nullable ChunkStorage storage;
-    private final @Nullable StorageClaim claim;
+    private final ChunkStorage storage;
+    private final StorageClaim claim;
     private final StorageCallMetrics calls;
     private final CompressionPolicy compression;
     private final TierOptions options;
@@ -90,7 +89,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     private LongTermStorage(
             URI address,
-            @Nullable ChunkStorage storage,
+            ChunkStorage storage,
             Function<ChunkStorage, TokenIssuer> issuer,
             StorageCallMetrics calls,
             CompressionPolicy compression,
@@ -100,14 +99,9 @@ public final class LongTermStorage implements AutoCloseable {
             Optional<RetainedFileManager> retained) {
         this.address = address;
         this.retained = retained;
-        if (storage == null) {
-            this.claim = null;
-            this.storage = null;
-        } else {
-            this.claim = new StorageClaim(
-                    storage, issuer.apply(storage), StorageClaim.RENEWAL_INTERVAL, FatalErrorHandler::halt);
-            this.storage = claim.guard(storage);
-        }
+        this.claim = new StorageClaim(
+                storage, issuer.apply(storage), StorageClaim.RENEWAL_INTERVAL, FatalErrorHandler::halt);
+        this.storage = claim.guard(storage);
         this.calls = calls;
         this.compression = compression;
         this.options = options;
@@ -137,15 +131,13 @@ public final class LongTermStorage implements AutoCloseable {
                 ? new CompressionPolicy(CompressionThrottle.forThisMachine())
                 : CompressionPolicy.fixed(compresses);
 
-        Optional<ChunkStorages.Opened> opened = address.equals(Settings.NO_TIER2)
-                ? Optional.empty()
-                : Optional.of(open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings));
-        ChunkStorage storage =
-                opened.isEmpty() ? null : new MeasuredStorage(opened.get().storage(), calls);
-        long max = storage == null ? Long.MAX_VALUE : settings.get(Settings.TIER2_LAG_MIB) * MIB;
+        ChunkStorages.Opened opened =
+                open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings);
+        ChunkStorage storage = new MeasuredStorage(opened.storage(), calls);
+        long max = settings.get(Settings.TIER2_LAG_MIB) * MIB;
         long flushMillis = settings.get(Settings.TIER2_DELAY).toMillis();
-        boolean isReadable = storage == null || storage.traits().readableBeforeSeal();
-        int openChunks = storage == null || !isReadable ? 1 : openChunks(storage.traits());
+        boolean isReadable = storage.traits().readableBeforeSeal();
+        int openChunks = isReadable ? openChunks(storage.traits()) : 1;
         TierOptions options = new TierOptions(
                 isReadable ? FLUSH_BYTES : SEALED_FLUSH_BYTES,
                 isReadable ? flushMillis : SEALED_FLUSH_DELAY_FACTOR * flushMillis,
@@ -160,7 +152,7 @@ public final class LongTermStorage implements AutoCloseable {
                 options,
                 budgets(Server.cacheBytes(settings), options),
                 new BacklogLimiter(max),
-                opened.flatMap(ChunkStorages.Opened::retained));
+                opened.retained());
     }
 
     /** Flushes mostly reference cached frames, and hold additional memory only while the storage is slow. */
@@ -208,15 +200,11 @@ public final class LongTermStorage implements AutoCloseable {
     /**
      * Returns the storage identity.
      *
-     * @throws StartException if the storage does not respond or is disabled
+     * @throws StartException if the storage does not respond
      */
     public String identity(Duration timeout) throws InterruptedException {
         Promise<String> identity = Promise.promise();
-        if (storage == null) {
-            identity.fail("long-term storage is disabled");
-        } else {
-            storage.identity(Runnable::run, Callback.of(identity::complete, identity::fail));
-        }
+        storage.identity(Runnable::run, Callback.of(identity::complete, identity::fail));
         try {
             return Await.result("reading the identity of long-term storage " + address, identity.future(), timeout);
         } catch (StartException e) {
@@ -226,27 +214,26 @@ public final class LongTermStorage implements AutoCloseable {
     }
 
     private void throwIfConflict() {
-        claim().flatMap(StorageClaim::conflict).ifPresent(reason -> {
+        claim.conflict().ifPresent(reason -> {
             throw new StartException(reason);
         });
     }
 
     /** Returns the cluster label of this storage. It is writable once {@link #identity} has returned. */
     public ClusterLabel clusterLabel() {
-        return new ClusterLabel(Objects.requireNonNull(storage));
+        return new ClusterLabel(storage);
     }
 
-    /** Returns the value of {@code --tier2} if it names a storage. Only such a storage is expected to outlive a data directory. */
+    /** Returns the value of {@code --tier2} if it is set. Only such a storage is expected to outlive a data directory. */
     public static Optional<URI> configuredAddress(Settings settings) {
-        return settings.get(Settings.TIER2).filter(uri -> !uri.equals(Settings.NO_TIER2));
+        return settings.get(Settings.TIER2);
     }
 
     /** Creates the replicator for a standalone server's checkpoints. It waits until all partitions have accepted this storage. */
     public CheckpointReplicator createReplicator(ChunkStorage checkpoints, PartitionCounts counts) {
-        ChunkStorage target = Objects.requireNonNull(storage);
         ClusterMetadata layout = counts.layout(LocalClaims.serverId(checkpoints));
-        StandaloneLabel label = new StandaloneLabel(target, layout.id());
-        return new CheckpointReplicator(checkpoints, target, label.directory(), () -> {
+        StandaloneLabel label = new StandaloneLabel(storage, layout.id());
+        return new CheckpointReplicator(checkpoints, storage, label.directory(), () -> {
             long accepted = partitions.values().stream()
                     .map(TierStatus::state)
                     .filter(state -> state == TierStatus.State.RUNNING || state == TierStatus.State.FAILING)
@@ -265,9 +252,9 @@ public final class LongTermStorage implements AutoCloseable {
                 && problem().isEmpty();
     }
 
-    /** Returns the ownership claim, or empty if long-term storage is disabled. */
-    public Optional<StorageClaim> claim() {
-        return Optional.ofNullable(claim);
+    /** Returns the ownership claim. */
+    public StorageClaim claim() {
+        return claim;
     }
 
     /** Returns the manager of the journal files that chunks refer to, if this server has one. */
@@ -309,7 +296,7 @@ public final class LongTermStorage implements AutoCloseable {
                 self,
                 options,
                 budgets,
-                storage == null || storage.traits().readableBeforeSeal()
+                storage.traits().readableBeforeSeal()
                         ? InlineLimits.of(maxInlineBytes)
                         : InlineLimits.forObjectStorage(maxInlineBytes),
                 () -> !isLogLowOnSpace,
@@ -332,10 +319,10 @@ public final class LongTermStorage implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
         while (partitions.values().stream().anyMatch(status -> status.state() == TierStatus.State.STARTING)) {
             throwIfConflict();
-            if (claim != null && claim.isAwaitingPredecessor()) {
+            if (claim.isAwaitingPredecessor()) {
                 deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(IDENTITY_TIMEOUT_SECONDS);
             } else if (System.nanoTime() > deadline) {
-                if (claim != null && claim.mayBeCopyOfRunningServer()) {
+                if (claim.mayBeCopyOfRunningServer()) {
                     throw new StartException("the long-term storage " + address
                             + " is not responding, and only it can show that this data directory is"
                             + " not a copy of a running server's: restore access to the storage. " + problem());
@@ -416,7 +403,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     private static int severity(TierStatus.State state) {
         return switch (state) {
-            case RUNNING, NONE -> 0;
+            case RUNNING -> 0;
             case STARTING -> 1;
             case FAILING -> 2;
             case WRONG_STORAGE -> 3;
@@ -452,7 +439,7 @@ public final class LongTermStorage implements AutoCloseable {
                 .put("compressionRatio", compressionRatio())
                 .put("waitingBytes", waitingBytes)
                 .put("waitingSeconds", waitingBytes == 0 ? 0 : TimeUnit.MILLISECONDS.toSeconds(millis))
-                .put("mostWaitingBytes", storage == null ? null : limiter.maxBytes())
+                .put("mostWaitingBytes", limiter.maxBytes())
                 .put("writersWait", isThrottlingWriters())
                 .put(
                         "chunks",
@@ -464,9 +451,7 @@ public final class LongTermStorage implements AutoCloseable {
 
     @Override
     public void close() {
-        claim().ifPresent(StorageClaim::close);
-        if (storage != null) {
-            storage.close();
-        }
+        claim.close();
+        storage.close();
     }
 }

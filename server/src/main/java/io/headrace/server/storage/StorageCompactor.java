@@ -102,9 +102,6 @@ public final class StorageCompactor implements AutoCloseable {
     }
 
     private JsonObject run() {
-        if (storage.claim().isEmpty()) {
-            return failure("long-term storage is disabled (--tier2 none), so data cannot leave the journal");
-        }
         try {
             erase();
             return status(true);

@@ -6,8 +6,7 @@
  *
  * <p><b>Long-term storage.</b> Copies of a standalone server's data directory must not share long-term storage. The
  * directory and the storage hold the same token, which is rotated at startup and periodically. An older copy lacks the
- * new token and is rejected ({@code LocalClaims}). With {@code tier2=none}, data stays in the log permanently; startup
- * fails in this mode if data has already moved to long-term storage.
+ * new token and is rejected ({@code LocalClaims}).
  *
  * <p><b>Full disks.</b> A standalone server pauses appends and new table entries well before its disk is full, so that
  * deletion and truncation still work. {@code /health} reports the condition, and writers resume when space is

@@ -39,7 +39,7 @@ final class StackPreparerTest {
             Settings=log-level=info;cache-mib=1         | cache-mib
             Settings=security=open                      | the stack determines the setting security
             Settings=advertised-store=proxy:1           | the stack determines the setting advertised-store
-            Settings=tier2=none                         | use the LongTermStorage
+            Settings=tier2=s3://b                       | use the LongTermStorage
             Settings=oidc-rules=ROOT/missing            | upload it under ConfigurationPrefix
             Settings=oidc-issuer=https://a.example      | requires --oidc-keys
             Settings=bookies=3/3/2                      | needs 4 machines, but there are 3

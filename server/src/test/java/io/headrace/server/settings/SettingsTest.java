@@ -174,7 +174,8 @@ final class SettingsTest {
         assertRejected(Map.of("tier2", "ftp://x"), null, "file:, hdfs:, s3:");
         assertRejected(Map.of("tier2", "file:// bad"), null, "file:, hdfs:, s3:");
         assertRejected(Map.of("tier2", "/plain/path"), null, "file:, hdfs:, s3:");
-        assertRejected(Map.of("tier2", "nothing"), null, "or none");
+        assertRejected(Map.of("tier2", "nothing"), null, "s3:, or empty");
+        assertRejected(Map.of("tier2", "none"), null, "none is no longer supported; omit the setting");
         assertRejected(Map.of("node", "a/b"), null, "up to 64 letters");
         Path file = file("segments-partitions=0");
         assertRejected(Map.of(), file, "segments-partitions", "from 1 to 1024", file.toString());

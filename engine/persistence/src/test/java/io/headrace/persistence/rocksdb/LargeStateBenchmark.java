@@ -14,6 +14,7 @@ import io.headrace.engine.segments.SegmentLoadListener;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
 import io.headrace.engine.tables.TableKey;
@@ -113,7 +114,7 @@ final class LargeStateBenchmark {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
-                null,
+                TierContext.offline(),
                 SegmentMemoryLimits.ofIdle(Math.min(32_768, 1 + segments / 10)));
 
         RunningPartition(ChunkStorage chunks, PartitionOptions options) {

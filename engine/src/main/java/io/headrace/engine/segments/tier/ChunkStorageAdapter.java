@@ -20,7 +20,6 @@ import io.headrace.tiering.LogRanges;
 import io.headrace.tiering.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +38,7 @@ final class ChunkStorageAdapter {
     interface FailureHandler extends BiConsumer<StorageException, Turn<SegmentCommand, SegmentReply>> {}
 
     private final TierContext tier;
+    private final ChunkStorage storage;
     private final ChunkCatalog chunks;
     private final StorageCompletionQueue completions;
     private String lastError = "";
@@ -47,6 +47,7 @@ final class ChunkStorageAdapter {
 
     ChunkStorageAdapter(TierContext tier, ChunkCatalog chunks, StorageCompletionQueue completions) {
         this.tier = tier;
+        this.storage = tier.storage();
         this.chunks = chunks;
         this.completions = completions;
     }
@@ -65,25 +66,16 @@ final class ChunkStorageAdapter {
         return epoch;
     }
 
-    /** Returns whether a storage is configured. If not, methods that access it must not be called. */
-    boolean isConfigured() {
-        return tier.storage() != null;
-    }
-
-    private ChunkStorage storage() {
-        return Objects.requireNonNull(tier.storage(), "no long-term storage is configured");
-    }
-
     boolean readableBeforeSeal() {
-        return storage().traits().readableBeforeSeal();
+        return storage.traits().readableBeforeSeal();
     }
 
     boolean referencesLog() {
-        return storage().traits().referencesLog();
+        return storage.traits().referencesLog();
     }
 
     boolean supportsMerge() {
-        return storage().traits().merges();
+        return storage.traits().merges();
     }
 
     /** Returns the message of the last failure. */
@@ -114,18 +106,15 @@ final class ChunkStorageAdapter {
     }
 
     void identity(SuccessHandler<String> onSuccess, FailureHandler onFailure) {
-        storage()
-                .identity(
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.identity(
+                tier.loop(), completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     void create(long chunk, SuccessHandler<ChunkWriter> onSuccess, FailureHandler onFailure) {
-        storage()
-                .create(
-                        name(chunk, epoch),
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkWriter::close));
+        storage.create(
+                name(chunk, epoch),
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ChunkWriter::close));
     }
 
     void write(
@@ -153,31 +142,28 @@ final class ChunkStorageAdapter {
             List<ChunkLabel> labels,
             SuccessHandler<Done> onSuccess,
             FailureHandler onFailure) {
-        storage()
-                .put(
-                        name(chunk, epoch),
-                        data,
-                        labels,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.put(
+                name(chunk, epoch),
+                data,
+                labels,
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     void seal(Chunk chunk, SuccessHandler<Long> onSuccess, FailureHandler onFailure) {
-        storage()
-                .seal(
-                        name(chunk.number(), chunk.epoch()),
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.seal(
+                name(chunk.number(), chunk.epoch()),
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     void read(Chunk chunk, int offset, ByteBuf into, SuccessHandler<ByteBuf> onSuccess, FailureHandler onFailure) {
-        storage()
-                .read(
-                        name(chunk.number(), chunk.epoch()),
-                        offset,
-                        into,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ByteBuf::release));
+        storage.read(
+                name(chunk.number(), chunk.epoch()),
+                offset,
+                into,
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ByteBuf::release));
     }
 
     void delete(Chunk chunk, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
@@ -185,21 +171,17 @@ final class ChunkStorageAdapter {
     }
 
     void delete(String name, SuccessHandler<Done> onSuccess, FailureHandler onFailure) {
-        storage()
-                .delete(
-                        name,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.delete(
+                name, tier.loop(), completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     void list(@Nullable String from, int limit, SuccessHandler<ChunkPage> onSuccess, FailureHandler onFailure) {
-        storage()
-                .list(
-                        prefix(),
-                        from,
-                        limit,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.list(
+                prefix(),
+                from,
+                limit,
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     /** Copies ranges of complete chunks to a new chunk of this owner. */
@@ -209,13 +191,12 @@ final class ChunkStorageAdapter {
             List<ChunkLabel> labels,
             SuccessHandler<Long> onSuccess,
             FailureHandler onFailure) {
-        storage()
-                .merge(
-                        name(target, epoch),
-                        slices,
-                        labels,
-                        tier.loop(),
-                        completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
+        storage.merge(
+                name(target, epoch),
+                slices,
+                labels,
+                tier.loop(),
+                completions.callback(onSuccess, trackError(onFailure), ChunkStorageAdapter::ignore));
     }
 
     /** Marks a chunk for deletion whose first write has failed. */

@@ -11,7 +11,7 @@ import io.headrace.engine.segments.ExtentList;
  * @param rolloverBytes the chunk size, unless a segment requests its own (minimum 1 MiB); at most
  *     {@link ExtentList#MAX_CHUNK_BYTES}
  * @param inFlight the maximum number of concurrent flushes, at least 1
- * @param openChunks the maximum number of chunks open for writing, at least 1
+ * @param openChunks the maximum number of chunks that stay open for writing
  * @param idleMillis the time without writes after which a chunk is sealed
  * @param minChunksPerMerge the number of consecutive small chunks that triggers a merge, at least 2
  */
@@ -37,9 +37,10 @@ public record TierLimits(
         if (minChunksPerMerge < 2) {
             throw new IllegalArgumentException("minChunksPerMerge must be at least 2, got " + minChunksPerMerge);
         }
-        if (rolloverBytes < 1 || rolloverBytes > ExtentList.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 1) {
+        if (rolloverBytes < 1 || rolloverBytes > ExtentList.MAX_CHUNK_BYTES || inFlight < 1 || openChunks < 0) {
             throw new IllegalArgumentException("rolloverBytes must be between 1 and " + ExtentList.MAX_CHUNK_BYTES
-                    + ", and inFlight and openChunks must be positive, got " + rolloverBytes + ", " + inFlight + " and "
+                    + ", inFlight positive and openChunks non-negative, got " + rolloverBytes + ", " + inFlight
+                    + " and "
                     + openChunks);
         }
     }

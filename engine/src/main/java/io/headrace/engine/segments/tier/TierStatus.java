@@ -43,9 +43,7 @@ public record TierStatus(
         /**
          * The configured storage is not the one that holds the chunks. Reads and writes are disabled until a restart.
          */
-        WRONG_STORAGE,
-        /** No storage is configured, so data stays in the log. */
-        NONE
+        WRONG_STORAGE
     }
 
     public static final TierStatus NEW =

@@ -98,7 +98,7 @@ public final class TieringManager {
             SegmentCommand.Verify command,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        if (isOpen() || phase == TierStatus.State.NONE) {
+        if (isOpen()) {
             verifier.verify(command, replyTo, turn);
         } else {
             replyTo.lost(
@@ -121,20 +121,11 @@ public final class TieringManager {
 
     public void onRecovered(Turn<SegmentCommand, SegmentReply> turn) {
         access.setEpoch(turn.epoch());
-        if (access.isConfigured()) {
-            requestIdentity();
-        } else if (state.chunks().count() > 0) {
-            rejectStorage("without long-term storage: restart with the previous storage address", turn);
-        } else {
-            transitionTo(TierStatus.State.NONE, turn);
-        }
+        requestIdentity();
     }
 
     /** Handles a scanned segment that may have data to flush or chunks to join. */
     public void onSegmentScanned(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
-        if (!access.isConfigured()) {
-            return;
-        }
         if (segment.logBytes() > 0) {
             writer.onSegmentScanned(segment, turn);
         }
@@ -146,14 +137,12 @@ public final class TieringManager {
     }
 
     public void onAppended(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {
-        if (access.isConfigured()) {
-            writer.onAppended(segment, turn);
-        }
+        writer.onAppended(segment, turn);
     }
 
     /** Schedules a flush or a spill for the data that a merge has added to its target. */
     public void onMerged(Segment target, Turn<SegmentCommand, SegmentReply> turn) {
-        if (access.isConfigured() && target.logBytes() > 0) {
+        if (target.logBytes() > 0) {
             writer.onMerged(target, turn);
         }
         spiller.addCandidate(target);
@@ -260,7 +249,7 @@ public final class TieringManager {
         String problem =
                 switch (phase) {
                     case WRONG_STORAGE -> mismatchMessage;
-                    case RUNNING, NONE -> "";
+                    case RUNNING -> "";
                     case STARTING, FAILING -> access.lastError();
                 };
         return new TierStatus(
@@ -293,9 +282,7 @@ public final class TieringManager {
         identityRequested = false;
         ChunkCatalog chunks = state.chunks();
         if (chunks.count() > 0 && !chunks.storage().equals(identity)) {
-            rejectStorage(
-                    "with " + identity + ": mount the right directory, or restart with the previous storage address",
-                    turn);
+            rejectStorage(identity, turn);
             return;
         }
         if (!chunks.storage().equals(identity)) {
@@ -307,10 +294,10 @@ public final class TieringManager {
         transitionTo(TierStatus.State.RUNNING, turn);
     }
 
-    /** @param detail the end of the error message, describing the configured storage and the remedy */
-    private void rejectStorage(String detail, Turn<SegmentCommand, SegmentReply> turn) {
+    private void rejectStorage(String identity, Turn<SegmentCommand, SegmentReply> turn) {
         mismatchMessage = tier.partition() + " has data in long-term storage "
-                + state.chunks().storage() + ", but the server was started " + detail;
+                + state.chunks().storage() + ", but the server was started with " + identity
+                + ": mount the right directory, or restart with the previous storage address";
         LOG.error("{}", mismatchMessage);
         transitionTo(TierStatus.State.WRONG_STORAGE, turn);
     }

@@ -70,10 +70,14 @@ final class SimulatedTier {
         return status;
     }
 
-    /** Creates a state machine without long-term storage. */
+    /** Creates a state machine whose data stays in the log. */
     static SegmentsMachine untiered() {
         return new SegmentsMachine(
-                PooledByteBufAllocator.DEFAULT, LoadOptions.DEFAULT, SegmentLoadListener.NONE, null, MEMORY);
+                PooledByteBufAllocator.DEFAULT,
+                LoadOptions.DEFAULT,
+                SegmentLoadListener.NONE,
+                TierContext.offline(),
+                MEMORY);
     }
 
     SegmentsMachine machine(Loop loop, Consumer<SegmentCommand> self) {

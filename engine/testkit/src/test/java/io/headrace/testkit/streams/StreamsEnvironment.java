@@ -12,6 +12,7 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentMemoryLimits;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.streams.RowCheckingMachine;
 import io.headrace.engine.streams.StreamsMachine;
 import io.headrace.engine.streams.api.InternalCommand;
@@ -112,7 +113,7 @@ final class StreamsEnvironment {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(SCALING_SPEEDUP),
                 (segment, load) -> ReportLoad.of(segment, load).ifPresent(this::report),
-                null,
+                TierContext.offline(),
                 SegmentMemoryLimits.ofIdle(4));
         machine.setWriteListener(
                 StreamsOptions.writeReportMillis(RETENTION_MILLIS),

@@ -77,6 +77,16 @@ public record Setting<T>(
         }
     }
 
+    /** Returns a copy that rejects a value of earlier versions, and states the remedy. */
+    Setting<T> withRemovedValue(String value, String remedy) {
+        return new Setting<>(name, label, defaultText, allowed, description, text -> {
+            if (text.equals(value)) {
+                throw new IllegalArgumentException(value + " is no longer supported; " + remedy);
+            }
+            return parser.apply(text);
+        });
+    }
+
     /**
      * Returns a copy that accepts {@code text} as an alias for the default value, for compatibility with other systems.
      */
@@ -282,16 +292,15 @@ public record Setting<T>(
         return new IpSubnetFilterRule(address, prefix, IpFilterRuleType.ACCEPT);
     }
 
-    /** @param none a keyword accepted instead of a URI, such as {@code none} */
-    static Setting<Optional<URI>> uri(String name, List<String> schemes, URI none, String description) {
-        String allowed = "a URI that starts with " + String.join(":, ", schemes) + ":, or " + none + ", or empty";
+    static Setting<Optional<URI>> uri(String name, List<String> schemes, String description) {
+        String allowed = "a URI that starts with " + String.join(":, ", schemes) + ":, or empty";
         return new Setting<>(name, "URI", "", allowed, description, text -> {
             if (text.isEmpty()) {
                 return Optional.empty();
             }
             try {
                 URI uri = new URI(text);
-                if (!uri.equals(none) && !schemes.contains(String.valueOf(uri.getScheme()))) {
+                if (!schemes.contains(String.valueOf(uri.getScheme()))) {
                     throw new IllegalArgumentException();
                 }
                 return Optional.of(uri);

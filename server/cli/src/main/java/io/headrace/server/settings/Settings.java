@@ -292,17 +292,16 @@ public final class Settings {
                     + " journal files instead of copying the data. Reading such data later can take one disk read per"
                     + " append, so use 64 on spinning disks and volumes with few IOPS. 0 copies all data.");
 
-    /** The value of {@link #TIER2} that disables long-term storage. */
-    public static final URI NO_TIER2 = URI.create("none");
-
     public static final Setting<Optional<URI>> TIER2 = Setting.uri(
-            "tier2",
-            List.of("file", "hdfs", "s3"),
-            NO_TIER2,
-            "Long-term storage for data moved out of the log: file:///DIR,"
-                    + " hdfs://HOST:PORT/DIR?conf=CONFDIR, s3://BUCKET/PREFIX?region=REGION, or"
-                    + " s3://BUCKET/PREFIX?endpoint=URL for S3-compatible storage. Defaults to tier2 in the data"
-                    + " directory; none keeps all data in the log. Once the storage holds data, its contents must move with it.");
+                    "tier2",
+                    List.of("file", "hdfs", "s3"),
+                    "Long-term storage for data moved out of the log: file:///DIR,"
+                            + " hdfs://HOST:PORT/DIR?conf=CONFDIR, s3://BUCKET/PREFIX?region=REGION, or"
+                            + " s3://BUCKET/PREFIX?endpoint=URL for S3-compatible storage. Defaults to tier2 in the data"
+                            + " directory. Once the storage holds data, its contents must move with it.")
+            .withRemovedValue(
+                    "none",
+                    "omit the setting, and a standalone server moves its existing data to tier2 in the data directory");
 
     public static final Setting<Integer> TIER2_LAG_MIB = Setting.number(
             "tier2-lag-mib",
