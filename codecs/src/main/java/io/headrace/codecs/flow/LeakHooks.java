@@ -10,7 +10,7 @@ public final class LeakHooks {
     public interface Listener {
         default void onBudgetCreated(LongSupplier usage) {}
 
-        default void onCompletionDropped(Exception cause) {}
+        default void onCompletionDropped() {}
 
         default void onStopFailed(Exception cause) {}
 
@@ -34,8 +34,8 @@ public final class LeakHooks {
     }
 
     /** Reports that a completion found its event loop stopped. Its resources are freed only when the process exits. */
-    public static void completionDropped(Exception cause) {
-        listener.onCompletionDropped(cause);
+    public static void completionDropped() {
+        listener.onCompletionDropped();
     }
 
     /** Reports that a component failed to stop, or did not stop in time. */

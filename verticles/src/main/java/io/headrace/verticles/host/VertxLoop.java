@@ -32,7 +32,7 @@ public final class VertxLoop implements Loop {
         try {
             context.runOnContext(v -> task.run());
         } catch (RejectedExecutionException e) {
-            LeakHooks.completionDropped(e);
+            LeakHooks.completionDropped();
             throw e;
         }
     }

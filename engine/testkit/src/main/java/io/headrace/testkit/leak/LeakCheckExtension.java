@@ -70,11 +70,6 @@ public final class LeakCheckExtension implements BeforeAllCallback, BeforeEachCa
     public static void assertNoLeaks(Duration timeout) throws InterruptedException {
         long start = System.nanoTime();
         for (List<TrackedResource> leaks = current.leaks(); !leaks.isEmpty(); leaks = current.leaks()) {
-            if (current.droppedCompletion() != null && current.stopFailure() == null) {
-                System.err.println(
-                        "Leak check is inconclusive after " + current.droppedCompletion() + "; " + describe(leaks));
-                return;
-            }
             if (System.nanoTime() - start >= timeout.toNanos()) {
                 throw new AssertionError(describe(leaks), current.stopFailure());
             }

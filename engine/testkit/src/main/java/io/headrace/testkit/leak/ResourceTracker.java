@@ -16,7 +16,7 @@ final class ResourceTracker implements LeakHooks.Listener {
     private final boolean tracksBudgets;
     private final Set<TrackedResource> resources = ConcurrentHashMap.newKeySet();
     private volatile String test = "class setup";
-    private volatile @Nullable Exception droppedCompletion;
+
     private volatile @Nullable Exception stopFailure;
 
     ResourceTracker(boolean tracksBudgets) {
@@ -31,8 +31,8 @@ final class ResourceTracker implements LeakHooks.Listener {
     }
 
     @Override
-    public void onCompletionDropped(Exception cause) {
-        droppedCompletion = cause;
+    public void onCompletionDropped() {
+        resources.forEach(TrackedResource::onCompletionDropped);
     }
 
     @Override
@@ -51,12 +51,6 @@ final class ResourceTracker implements LeakHooks.Listener {
         return stopFailure;
     }
 
-    /** Returns the rejection of a completion by a stopped event loop, or null if there was none. */
-    @Nullable
-    Exception droppedCompletion() {
-        return droppedCompletion;
-    }
-
     /** Attributes the resources that are created from now on to a test. */
     void setTest(String name) {
         test = name;
@@ -72,8 +66,11 @@ final class ResourceTracker implements LeakHooks.Listener {
         return resources.remove(resource);
     }
 
-    /** Returns the resources that are still in use. */
+    /** Returns the resources that are still in use, except for those that a successful shutdown may have abandoned. */
     List<TrackedResource> leaks() {
-        return resources.stream().filter(TrackedResource::isLeaked).toList();
+        return resources.stream()
+                .filter(TrackedResource::isLeaked)
+                .filter(resource -> stopFailure != null || !resource.mayAwaitDroppedCompletion())
+                .toList();
     }
 }

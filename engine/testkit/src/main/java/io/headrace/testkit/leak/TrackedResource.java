@@ -4,6 +4,7 @@ package io.headrace.testkit.leak;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -17,11 +18,15 @@ final class TrackedResource {
             "org.apache.bookkeeper.",
             "org.apache.zookeeper.",
             // These budgets measure work instead of memory, and timers release them.
-            ".TurnLimiter.",
-            ".LoopWorkLimiter.",
+            ".TurnLimiter.<init>",
+            ".LoopWorkLimiter.<init>",
             // Listeners can still log events after the audit writer has stopped.
             ".AuditQueue.",
             ".AuditLog.");
+
+    private static final Pattern STORAGE_CLASS = Pattern.compile("io\\.headrace\\.(engine|persistence|tiering)\\..*");
+    private static final Pattern CREATOR_CLASS =
+            Pattern.compile("io\\.headrace\\.(?!testkit\\.leak\\.|codecs\\.|platform\\.).*");
 
     private static final int REPORTED_FRAMES = 12;
 
@@ -30,6 +35,7 @@ final class TrackedResource {
     private final LongSupplier bytesInUse;
     private final String thread = Thread.currentThread().getName();
     private final Throwable creation = new Throwable();
+    private volatile boolean precedesDroppedCompletion;
 
     TrackedResource(String kind, String test, LongSupplier bytesInUse) {
         this.kind = kind;
@@ -41,6 +47,20 @@ final class TrackedResource {
     boolean isLeaked() {
         return bytesInUse.getAsLong() != 0
                 && frames().noneMatch(frame -> EXEMPT_FRAMES.stream().anyMatch(frame::contains));
+    }
+
+    void onCompletionDropped() {
+        precedesDroppedCompletion = true;
+    }
+
+    /** Returns whether a partition or its storage created this resource before a stopped event loop rejected a task. */
+    boolean mayAwaitDroppedCompletion() {
+        return precedesDroppedCompletion
+                && Arrays.stream(creation.getStackTrace())
+                        .map(StackTraceElement::getClassName)
+                        .filter(CREATOR_CLASS.asMatchPredicate())
+                        .limit(1)
+                        .anyMatch(STORAGE_CLASS.asMatchPredicate());
     }
 
     /** Returns the stack trace of the creation, without the frames of the allocator and the tracking. */

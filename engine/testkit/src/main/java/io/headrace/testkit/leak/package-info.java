@@ -13,8 +13,9 @@
  *
  * <p>Resources that remain because a component failed to stop are leaks. The check extends the components' shutdown
  * timeouts, so that a slow machine does not cause such a failure. However, even a successful shutdown does not wait for
- * storage calls in flight. If all components stopped and a completion then finds its event loop stopped, resources remain by
- * design, and the check only prints them.
+ * storage calls in flight. If all components stopped and a completion then finds its event loop stopped, the check therefore
+ * ignores what the engine, the log and long-term storage had created until then. It still reports their later resources, and
+ * all those of listeners, clients and tests.
  *
  * <p>A module enables the check through JUnit's extension autodetection. The service file is not part of this module,
  * which is also used with other Netty versions.
