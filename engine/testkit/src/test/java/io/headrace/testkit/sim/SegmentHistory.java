@@ -3,6 +3,7 @@ package io.headrace.testkit.sim;
 
 import io.headrace.engine.segments.SegmentReply;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -127,13 +128,17 @@ public final class SegmentHistory {
         if (from + count > content.length) {
             content = Arrays.copyOf(content, Math.max(from + count, 2 * content.length));
         }
-        for (int i = 0; i < count; i++) {
-            byte value = bytes.getByte(bytes.readerIndex() + i);
-            if (known.get(from + i) && content[from + i] != value) {
-                throw violation("has changed at offset " + (from + i));
+        byte[] observed = ByteBufUtil.getBytes(bytes);
+        BitSet overlap = known.get(from, from + count);
+        for (int start = overlap.nextSetBit(0); start >= 0; ) {
+            int end = overlap.nextClearBit(start);
+            int mismatch = Arrays.mismatch(observed, start, end, content, from + start, from + end);
+            if (mismatch >= 0) {
+                throw violation("has changed at offset " + (from + start + mismatch));
             }
-            content[from + i] = value;
+            start = overlap.nextSetBit(end);
         }
+        System.arraycopy(observed, 0, content, from, count);
         known.set(from, from + count);
     }
 
