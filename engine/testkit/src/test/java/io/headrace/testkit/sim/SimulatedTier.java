@@ -20,18 +20,18 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Long-term storage for simulated state machines, with very small limits so that all code paths run frequently. */
-final class SimulatedTier {
+public final class SimulatedTier {
     /** Small enough that segments are constantly evicted to rows and reloaded. */
     static final SegmentMemoryLimits MEMORY = SegmentMemoryLimits.ofIdle(2);
 
-    final SimulatedChunkStorage storage;
+    public final SimulatedChunkStorage storage;
     private final TierOptions options;
     private final InlineLimits inlineLimits;
     private final TierBudgets blocks = TierBudgets.ofBlockCache(0);
     private SegmentsMachine newest = untiered();
     private TierStatus status = TierStatus.NEW;
 
-    SimulatedTier(Simulation simulation) {
+    public SimulatedTier(Simulation simulation) {
         RandomGenerator random = simulation.random();
         boolean merges = random.nextInt(4) != 0;
         boolean readableBeforeSeal = random.nextInt(3) != 0;
@@ -85,18 +85,23 @@ final class SimulatedTier {
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.DEFAULT,
                 SegmentLoadListener.NONE,
-                new TierContext(
-                        "p0",
-                        storage,
-                        loop::execute,
-                        self,
-                        options,
-                        blocks,
-                        inlineLimits,
-                        () -> true,
-                        latest -> status = latest),
+                context("p0", loop, self),
                 MEMORY);
         return newest;
+    }
+
+    /** Connects an owner to the storage, which serves only one partition. */
+    public TierContext context(String partition, Loop loop, Consumer<SegmentCommand> self) {
+        return new TierContext(
+                partition,
+                storage,
+                loop::execute,
+                self,
+                options,
+                blocks,
+                inlineLimits,
+                () -> true,
+                latest -> status = latest);
     }
 
     /** Returns the number of segments that the newest owner holds in memory. */
@@ -105,7 +110,7 @@ final class SimulatedTier {
     }
 
     /** Returns whether all data is in chunks or saved rows, and the storage contains no orphaned chunks. */
-    boolean hasSettled() {
+    public boolean hasSettled() {
         return status.state() == TierStatus.State.RUNNING
                 && status.logBytes() == 0
                 && status.chunks() == storage.names().size();

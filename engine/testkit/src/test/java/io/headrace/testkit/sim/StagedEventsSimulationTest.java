@@ -32,8 +32,9 @@ final class StagedEventsSimulationTest {
         IntSummaryStatistics merged = new IntSummaryStatistics();
         Seeds seeds = Seeds.run(3, 20, seed -> {
             Simulation simulation = new Simulation(seed);
+            SimulatedTier tier = new SimulatedTier(simulation);
             PartitionSimulation<SegmentCommand, SegmentReply> cluster =
-                    new PartitionSimulation<>(simulation, (loop, self) -> SimulatedTier.untiered(), faults -> {});
+                    new PartitionSimulation<>(simulation, tier::machine, faults -> tier.storage.faults(faults.get()));
             Stager stager = new Stager(simulation, cluster.partition);
             stager.send(new SegmentCommand.Create(PARENT, 0, 0, 0), created -> stager.stageNext());
             cluster.runWithFaults(500_000);

@@ -162,12 +162,13 @@ final class SingleCrashSimulation {
     private void append(String segment, int key) {
         int event = ++events;
         UUID writer = new UUID(3, event);
-        boolean[] done = new boolean[1];
+        List<SegmentReply> replies = new ArrayList<>();
         data.send(
                 segment,
                 connectionId -> new SegmentCommand.SetupAppend(segment, writer, connectionId),
-                ready -> {},
+                replies::add,
                 () -> {});
+        runUntil(() -> !replies.isEmpty(), "append setup for " + segment);
         data.send(
                 segment,
                 connectionId -> new SegmentCommand.Append(
@@ -178,9 +179,12 @@ final class SingleCrashSimulation {
                         1,
                         SegmentCommand.UNCONDITIONAL,
                         StreamEvents.encode(event, key, 1)),
-                reply -> done[0] = reply instanceof SegmentReply.Appended,
+                replies::add,
                 () -> {});
-        runUntil(() -> done[0], "append to " + segment);
+        runUntil(() -> replies.size() == 2, "append to " + segment);
+        if (!(replies.get(1) instanceof SegmentReply.Appended)) {
+            throw simulation.violation("append to " + segment + " failed: " + replies);
+        }
     }
 
     void awaitState(StreamName stream, UUID transaction, TransactionState state) {

@@ -28,6 +28,7 @@ import io.headrace.testkit.sim.SegmentsHistory;
 import io.headrace.testkit.sim.SimulatedCheckpointStore;
 import io.headrace.testkit.sim.SimulatedLogStore;
 import io.headrace.testkit.sim.SimulatedPartition;
+import io.headrace.testkit.sim.SimulatedTier;
 import io.headrace.testkit.sim.Simulation;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated cluster of {@code streams} and {@code segments} partitions, including request routing. */
+/** A simulated cluster of {@code streams} and {@code segments} partitions, with request routing and long-term storage. */
 final class StreamsEnvironment {
     /** Timeouts are kept short so that they actually expire during a run. */
     private static final long WAIT_MILLIS = 5_000;
@@ -58,6 +59,9 @@ final class StreamsEnvironment {
     final SimulatedCheckpointStore checkpoints;
     final List<SimulatedPartition<StreamCommand, StreamReply>> streams = new ArrayList<>();
     final List<SimulatedPartition<SegmentCommand, SegmentReply>> segments = new ArrayList<>();
+
+    /** The long-term storage of each {@code segments} partition. */
+    final List<SimulatedTier> tiers = new ArrayList<>();
 
     /** The network between partitions. */
     final UnreliableNetwork network;
@@ -98,22 +102,27 @@ final class StreamsEnvironment {
                     options()));
         }
         for (int i = 0; i < segmentsCount; i++) {
+            String name = "segments-" + i;
+            SimulatedTier tier = new SimulatedTier(simulation);
+            tier.storage.checkOriginsAgainst(logs);
+            tiers.add(tier);
             segments.add(new SimulatedPartition<>(
                     simulation,
-                    "segments-" + i,
+                    name,
                     logs,
                     checkpoints,
-                    () -> mutation.segments(segmentsMachine()),
+                    (Loop loop, Consumer<SegmentCommand> self) ->
+                            mutation.segments(segmentsMachine(tier.context(name, loop, self))),
                     options()));
         }
     }
 
-    private SegmentsMachine segmentsMachine() {
+    private SegmentsMachine segmentsMachine(TierContext tier) {
         SegmentsMachine machine = new SegmentsMachine(
                 PooledByteBufAllocator.DEFAULT,
                 LoadOptions.atPace(SCALING_SPEEDUP),
                 (segment, load) -> ReportLoad.of(segment, load).ifPresent(this::report),
-                TierContext.offline(),
+                tier,
                 SegmentMemoryLimits.ofIdle(4));
         machine.setWriteListener(
                 StreamsOptions.writeReportMillis(RETENTION_MILLIS),

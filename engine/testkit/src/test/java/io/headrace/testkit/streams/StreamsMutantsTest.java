@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** Injects one bug at a time and expects the simulation to detect it. */
 @Tag("long")
 class StreamsMutantsTest {
-    private static final int SEEDS = 150;
+    private static final int SEEDS = 500;
 
     /** The row type that stores the commit numbers of prepared-transaction owners. */
     private static final int COMMIT_NUMBERS_ROW = 24;

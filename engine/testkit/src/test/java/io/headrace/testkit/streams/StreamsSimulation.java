@@ -9,6 +9,7 @@ import io.headrace.engine.streams.api.StreamName;
 import io.headrace.testkit.sim.Faults;
 import io.headrace.testkit.sim.OwnerFaultInjector;
 import io.headrace.testkit.sim.SimulatedPartition;
+import io.headrace.testkit.sim.SimulatedTier;
 import io.headrace.testkit.sim.Simulation;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,6 +136,9 @@ final class StreamsSimulation {
         simulation.runFor(LEASE_EXPIRY_MICROS);
         runUntil(() -> allServing(last) && !isBusy(), "aborts complete");
         world.partitions().forEach(partition -> partition.setTickFactor(1));
+        runUntil(
+                () -> allServing(last) && world.tiers.stream().allMatch(SimulatedTier::hasSettled),
+                "all data is flushed and no chunk is orphaned");
         // Retention keeps running, and may delete segments after the audit has read them.
         List<String> audited;
         do {
@@ -164,6 +168,7 @@ final class StreamsSimulation {
     private void changeFaults() {
         world.logs.faults(Faults.swarm(random));
         world.checkpoints.faults(Faults.swarm(random));
+        world.tiers.forEach(tier -> tier.storage.faults(Faults.swarm(random)));
         world.network.faults(UnreliableNetwork.Faults.swarm(random));
     }
 
@@ -172,6 +177,7 @@ final class StreamsSimulation {
         faultInjectors.forEach(OwnerFaultInjector::stop);
         world.logs.faults(Faults.NONE);
         world.checkpoints.faults(Faults.NONE);
+        world.tiers.forEach(tier -> tier.storage.faults(Faults.NONE));
         world.network.faults(UnreliableNetwork.Faults.NONE);
         // Let in-progress failovers finish so that they cannot fence the final owners.
         world.partitions().forEach(partition -> partition.setTickFactor(20));

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.sim.SimulationRunner;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -15,6 +17,7 @@ class StreamsSimulationTest {
     @Seeded
     void preservesStreamInvariantsUnderFaults() {
         long[] totals = new long[9];
+        Set<String> storageOperations = new TreeSet<>();
         Seeds seeds = SimulationRunner.run(1, 37, seed -> {
             StreamsSimulation run = new StreamsSimulation(seed);
             run.run();
@@ -27,11 +30,13 @@ class StreamsSimulationTest {
             totals[6] += run.world.streamsHistory.retained;
             totals[7] += run.world.streamsHistory.decisions;
             totals[8] += run.world.streamsHistory.repeatedCheckpoints;
+            run.world.tiers.forEach(tier -> storageOperations.addAll(tier.storage.operationCounts.keySet()));
         });
         seeds.assertCoverage(() -> assertThat(totals)
                 .as("replies, appends, bytes read, merges, writer timestamps, streams with watermarks and"
                         + " retention, decisions, repeated checkpoints")
                 .doesNotContain(0));
+        seeds.assertCoverage(() -> assertThat(storageOperations).contains("write", "put", "read", "delete"));
     }
 
     @Test
