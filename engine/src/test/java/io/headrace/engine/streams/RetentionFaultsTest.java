@@ -142,13 +142,20 @@ class RetentionFaultsTest {
     @Test
     @Seeded
     void toleratesRandomFaultsAndCrashes() {
-        Seeds.run(3, 60, seed -> {
-            StreamsHarness rig = new StreamsHarness(seed, EACH_SECOND);
-            rig.faultRate = 0.15;
-            rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
-            rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
-            runScenario(rig, "seed " + seed);
-        });
+        Seeds.run(3, 60, RetentionFaultsTest::runWithRandomFaults);
+    }
+
+    @Test
+    void toleratesCrashThatDiscardsUncommittedSample() {
+        runWithRandomFaults(112298870207300L);
+    }
+
+    private static void runWithRandomFaults(long seed) {
+        StreamsHarness rig = new StreamsHarness(seed, EACH_SECOND);
+        rig.faultRate = 0.15;
+        rig.crashChance = seed % 3 == 0 ? 0 : 0.01;
+        rig.snapshotEvery = seed % 2 == 0 ? 50 : 0;
+        runScenario(rig, "seed " + seed);
     }
 
     /** Verifies that, despite faults, the head reaches the expected position and all earlier data is deleted. */
@@ -182,7 +189,10 @@ class RetentionFaultsTest {
     }
 
     private static void awaitSample(StreamsHarness rig, long size) {
-        for (int steps = 0; rig.rows(SampleRow.class).stream().noneMatch(s -> s.size() == size); steps++) {
+        for (int steps = 0;
+                rig.hasUncommittedRecords()
+                        || rig.rows(SampleRow.class).stream().noneMatch(s -> s.size() == size);
+                steps++) {
             assertThat(steps).isLessThan(100_000);
             rig.step();
         }

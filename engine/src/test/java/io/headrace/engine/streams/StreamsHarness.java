@@ -409,6 +409,10 @@ final class StreamsHarness {
         snapshotRows = serialize(new HeapBase());
     }
 
+    boolean hasUncommittedRecords() {
+        return log.size() > committed;
+    }
+
     /** Crashes the owner, discards uncommitted records, and recovers with a new owner. */
     void crash() {
         while (log.size() > committed) {
