@@ -32,6 +32,11 @@
       <scope>compile</scope>
     </dependency>
     <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-test-runner</artifactId>
     </dependency>

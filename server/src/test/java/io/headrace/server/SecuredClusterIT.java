@@ -3,6 +3,7 @@ package io.headrace.server;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -268,12 +269,9 @@ final class SecuredClusterIT {
             int http = Endpoint.parse(started.get(3).awaitReady().http()).port();
             assertThat(anonymousStatus(http, security)).isEqualTo(401);
 
-            long deadline = System.nanoTime() + HANG_NANOS;
-            while (readAuditEvents(ready)
-                    .noneMatch(event -> event.getString("event").equals("login-refused")
-                            && event.getString("server").equals("localhost"))) {
-                assertThat(System.nanoTime()).isLessThan(deadline);
-            }
+            eventually("the refused login is audited", () -> readAuditEvents(ready)
+                    .anyMatch(event -> event.getString("event").equals("login-refused")
+                            && event.getString("server").equals("localhost")));
         } finally {
             Collections.reverse(started);
             started.forEach(ServerProcess::close);

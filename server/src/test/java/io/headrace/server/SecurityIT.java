@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -92,12 +91,10 @@ final class SecurityIT {
                             .output())
                     .isEqualTo("granted READ on prn::/scope:plant/stream:raw to sensor\n");
             // The server reloads the accounts file periodically.
-            Outcome read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
-            long deadline = System.nanoTime() + HANG_NANOS;
-            while (read.code() != 0 && System.nanoTime() < deadline) {
-                read = runAs(ready, "sensor", sensorPassword, "read", "plant/raw");
-            }
-            assertThat(read.code()).as(read.errors()).isZero();
+            eventually(
+                    "the sensor may read",
+                    () -> runAs(ready, "sensor", sensorPassword, "read", "plant/raw"),
+                    read -> read.code() == 0);
             assertThat(runAs(ready, "sensor", sensorPassword, "stream", "delete", "plant/raw", "--force")
                             .code())
                     .isEqualTo(1);

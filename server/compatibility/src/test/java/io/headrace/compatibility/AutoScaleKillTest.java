@@ -3,6 +3,7 @@ package io.headrace.compatibility;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.segment.impl.ServerTimeoutException;
@@ -123,15 +124,11 @@ class AutoScaleKillTest {
     }
 
     /** Waits for more than {@code previousSplits} split decisions, and returns while the last split is in progress. */
-    private static void awaitSplit(HeadraceProcess server, Client client, int previousSplits)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        String scaling = server.scalingStatus(client.scope(), "a");
-        while (countSplits(scaling) <= previousSplits) {
-            assertThat(System.nanoTime()).as(scaling).isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(10);
-            scaling = server.scalingStatus(client.scope(), "a");
-        }
+    private static void awaitSplit(HeadraceProcess server, Client client, int previousSplits) {
+        eventually(
+                "another split",
+                () -> server.scalingStatus(client.scope(), "a"),
+                scaling -> countSplits(scaling) > previousSplits);
     }
 
     /** Returns the number of split decisions. */

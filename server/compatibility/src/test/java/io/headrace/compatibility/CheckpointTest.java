@@ -5,8 +5,8 @@ import static io.headrace.compatibility.Client.assertNothingToRead;
 import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -217,12 +217,7 @@ class CheckpointTest {
     }
 
     private static void awaitCheckpoint(EventStreamReader<String> reader) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (!reader.readNextEvent(100).isCheckpoint()) {
-            assertThat(System.nanoTime())
-                    .as("waiting for an automatic checkpoint")
-                    .isLessThan(deadline);
-        }
+        eventually("an automatic checkpoint", () -> reader.readNextEvent(100).isCheckpoint());
     }
 
     @Case("CKP-13")

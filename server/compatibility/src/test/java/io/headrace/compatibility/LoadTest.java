@@ -219,14 +219,8 @@ class LoadTest {
         }
     }
 
-    private static void awaitSize(Set<String> set, int size) throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (set.size() < size) {
-            assertThat(System.nanoTime())
-                    .as("%s of %s events committed", set.size(), size)
-                    .isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
+    private static void awaitSize(Set<String> set, int size) {
+        eventually(size + " committed events", set::size, committed -> committed >= size);
     }
 
     private static byte[] nextBytes(EventStreamReader<byte[]> reader) {

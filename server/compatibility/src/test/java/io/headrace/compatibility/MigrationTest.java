@@ -2,8 +2,8 @@
 package io.headrace.compatibility;
 
 import static io.headrace.compatibility.Client.next;
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -190,10 +190,7 @@ class MigrationTest {
             committed.add(event);
         }
         transaction.commit();
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (transaction.checkStatus() != Transaction.Status.COMMITTED) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-        }
+        eventually("the commit", transaction::checkStatus, Transaction.Status.COMMITTED::equals);
     }
 
     private static void replaceSegments(Client client, String stream, int count) {

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -57,9 +57,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * Applies a seeded sequence of client operations to one scope. The operations share a few names, so they also act on
@@ -275,7 +272,7 @@ final class RandomHistory {
                 scale(stream); // Committing then adds two epochs.
             }
             transaction.commit();
-            await("the commit", () -> transaction.checkStatus() == Transaction.Status.COMMITTED);
+            eventually("the commit", () -> transaction.checkStatus() == Transaction.Status.COMMITTED);
         }
     }
 
@@ -451,14 +448,6 @@ final class RandomHistory {
         client.controller()
                 .noteTimestampFromWriter("writer", client.scopedStream(TIMED), time, position)
                 .join();
-        await("a watermark", () -> segment.fetchCurrentSegmentLength().join() > before);
-    }
-
-    private static void await(String subject, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("waiting for %s", subject).isLessThan(deadline);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
+        eventually("a watermark", () -> segment.fetchCurrentSegmentLength().join() > before);
     }
 }

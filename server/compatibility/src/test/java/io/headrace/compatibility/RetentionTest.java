@@ -6,7 +6,6 @@ import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.cut;
 import static io.headrace.compatibility.SegmentIds.id;
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -353,18 +352,8 @@ class RetentionTest {
         return head(client, "a").getOrDefault(0L, 0L);
     }
 
-    private static Map<Long, Long> awaitHead(Client client, String stream, Predicate<Map<Long, Long>> condition)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        Map<Long, Long> head = head(client, stream);
-        while (!condition.test(head)) {
-            assertThat(System.nanoTime())
-                    .as("waiting for truncation, head is %s", head)
-                    .isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(50);
-            head = head(client, stream);
-        }
-        return head;
+    private static Map<Long, Long> awaitHead(Client client, String stream, Predicate<Map<Long, Long>> condition) {
+        return eventually("truncation of " + stream, () -> head(client, stream), condition);
     }
 
     /** Reads with a new group up to and including {@code last}, which must not be truncated. */
@@ -412,12 +401,10 @@ class RetentionTest {
         writeUntilTruncated(client, "clock");
     }
 
-    private static void awaitDeleted(SegmentMetadataClient segment) throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (segment.getSegmentInfo().handle((info, error) -> error == null).join()) {
-            assertThat(System.nanoTime()).as("waiting for segment deletion").isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
+    private static void awaitDeleted(SegmentMetadataClient segment) {
+        eventually("segment deletion", () -> segment.getSegmentInfo()
+                .handle((info, error) -> error != null)
+                .join());
         assertThat(awaitFailure(segment.getSegmentInfo())).isInstanceOf(NoSuchSegmentException.class);
     }
 }

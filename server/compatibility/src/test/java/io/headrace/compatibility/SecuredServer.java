@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.ClientConfig;
@@ -81,13 +81,10 @@ final class SecuredServer implements AutoCloseable {
         String marker = "change-" + ++changes;
         lines.put("change", accountLine(marker, marker, ""));
         writeAccounts();
-        long deadline = System.nanoTime() + HANG_NANOS;
         // Poll the account list instead of logging in, because each failed login costs a full-strength hash.
-        while (!sendGet("/v1/accounts", ADMIN).body().contains('"' + marker + '"')) {
-            assertThat(System.nanoTime())
-                    .as("waiting for account %s to be loaded", user)
-                    .isLessThan(deadline);
-        }
+        eventually(
+                "account " + user + " is loaded",
+                () -> sendGet("/v1/accounts", ADMIN).body().contains('"' + marker + '"'));
     }
 
     /** Adds a raw line to the accounts file. */

@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pravega.client.segment.impl.Segment;
@@ -82,12 +82,7 @@ final class SegmentIds {
 
     /** Waits until the stream's current segments equal {@code expected}. */
     static void awaitCurrent(Client client, String stream, Set<Long> expected) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (!current(client, stream).equals(expected)) {
-            assertThat(System.nanoTime())
-                    .as("current segments are %s, expected %s", current(client, stream), expected)
-                    .isLessThan(deadline);
-        }
+        eventually("segments " + expected, () -> current(client, stream), expected::equals);
     }
 
     private static Map<Double, Double> ranges(double... bounds) {

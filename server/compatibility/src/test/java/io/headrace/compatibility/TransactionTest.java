@@ -6,6 +6,7 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.SegmentIds.id;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -28,7 +29,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
@@ -337,16 +337,7 @@ class TransactionTest {
 
     /** Waits until a transaction on stream {@code a} reaches the expected status. */
     private static void awaitStatus(Client client, UUID transaction, Transaction.Status expected) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        Transaction.Status status = status(client, transaction);
-        while (status != expected) {
-            assertThat(System.nanoTime())
-                    .as("status is %s, expected %s", status, expected)
-                    .isLessThan(deadline);
-            // Avoid starving other threads of CPU.
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            status = status(client, transaction);
-        }
+        eventually("status " + expected, () -> status(client, transaction), expected::equals);
     }
 
     private static Transaction.Status status(Client client, UUID transaction) {

@@ -5,6 +5,7 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -404,27 +405,12 @@ class WatermarkTest {
             return marks;
         }
 
-        List<String> await(Predicate<List<Watermark>> condition) throws InterruptedException {
-            long deadline = System.nanoTime() + HANG_NANOS;
-            List<Watermark> marks = all();
-            while (!condition.test(marks)) {
-                assertThat(System.nanoTime())
-                        .as("waiting for watermarks, got %s", formatAll(marks))
-                        .isLessThan(deadline);
-                TimeUnit.MILLISECONDS.sleep(50);
-                marks = all();
-            }
-            return formatAll(marks);
+        List<String> await(Predicate<List<Watermark>> condition) {
+            return formatAll(eventually("watermarks", this::all, condition));
         }
 
-        void awaitFromMark(String... expected) throws InterruptedException {
-            long deadline = System.nanoTime() + HANG_NANOS;
-            while (!formatAll(fromMark()).equals(List.of(expected))) {
-                assertThat(System.nanoTime())
-                        .as("waiting for watermarks after the revision mark, got %s", formatAll(fromMark()))
-                        .isLessThan(deadline);
-                TimeUnit.MILLISECONDS.sleep(50);
-            }
+        void awaitFromMark(String... expected) {
+            eventually("watermarks after the revision mark", () -> formatAll(fromMark()), List.of(expected)::equals);
         }
 
         private List<Watermark> fromMark() {

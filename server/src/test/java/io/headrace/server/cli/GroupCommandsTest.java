@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -170,11 +169,9 @@ final class GroupCommandsTest extends CommandTest {
                     .test();
             SubscriberAwaiter.await(slow, 1).assertValueCount(1);
             Disposable checkpoint = group.checkpoint("c").subscribe(done -> {}, cause -> {});
-            JsonObject described = describe();
-            long deadline = System.nanoTime() + HANG_NANOS;
-            while (described.getJsonArray("pendingCheckpoints").isEmpty() && System.nanoTime() < deadline) {
-                described = describe();
-            }
+            JsonObject described = eventually(
+                    "a pending checkpoint", this::describe, state -> !state.getJsonArray("pendingCheckpoints")
+                            .isEmpty());
             assertThat(described.getJsonArray("segments"))
                     .extracting(segment -> ((JsonObject) segment).getString("reader"))
                     .containsExactly("slow");

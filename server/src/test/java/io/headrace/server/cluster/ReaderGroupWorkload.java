@@ -1,8 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
@@ -14,7 +13,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.disposables.CompositeDisposable;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 
 /** Verifies that a reader group reads each event exactly once and in key order, regardless of segment assignment. */
 final class ReaderGroupWorkload extends Workload {
@@ -59,14 +57,13 @@ final class ReaderGroupWorkload extends Workload {
 
     @Override
     void check() throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (order.count() < events.written()) {
-            assertNoFatalError();
-            assertThat(System.nanoTime())
-                    .as("deadline; the group has read %d of %d events", order.count(), events.written())
-                    .isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(20);
-        }
+        eventually(
+                "the group has no unread events",
+                () -> {
+                    assertNoFatalError();
+                    return events.written() - order.count();
+                },
+                unread -> unread <= 0);
         assertNoFatalError();
         subscriptions.dispose();
     }

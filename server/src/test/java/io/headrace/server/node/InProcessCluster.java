@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.TestEnsemble;
@@ -170,15 +170,9 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     /** Repeats a command until its output contains the text. */
-    Result awaitOutput(String command, String text) throws InterruptedException {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        Result result = run(command, "");
-        while (!result.output().contains(text) && System.nanoTime() < deadline) {
-            TimeUnit.MILLISECONDS.sleep(100);
-            result = run(command, "");
-        }
-        assertThat(result.output()).contains(text);
-        return result;
+    Result awaitOutput(String command, String text) {
+        return eventually(command + " prints " + text, () -> run(command, ""), result -> result.output()
+                .contains(text));
     }
 
     void createStream(String stream) {

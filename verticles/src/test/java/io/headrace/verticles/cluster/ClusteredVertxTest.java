@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -159,10 +159,7 @@ final class ClusteredVertxTest {
         assertThat(clientCertificate("node-3", one, own)).isNotEqualTo(renewed);
 
         Files.move(next.certificate(), own.certificate(), StandardCopyOption.REPLACE_EXISTING);
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (!serverCertificate(own).equals(renewed)) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-        }
+        eventually("the renewed certificate", () -> serverCertificate(own), renewed::equals);
         assertThat(clientCertificate("node-4", one, own)).isEqualTo(renewed);
         // Both existing and new connections work after the rotation.
         assertThat(request(one, "node-2")).isEqualTo("node-2 received a question");

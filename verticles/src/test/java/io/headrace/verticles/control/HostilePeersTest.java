@@ -3,6 +3,7 @@ package io.headrace.verticles.control;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.control.ControlFixtures.SCOPE;
 import static io.headrace.verticles.control.ControlFixtures.STREAM;
 import static io.headrace.verticles.control.ControlFixtures.createScope;
@@ -90,11 +91,7 @@ final class HostilePeersTest {
 
     /** Waits until {@code count} warnings are logged, and asserts that the last one contains the given text. */
     private void awaitWarnings(int count, String text) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (lines(Level.WARN).size() < count) {
-            assertThat(System.nanoTime()).as("%s", lines(Level.WARN)).isLessThan(deadline);
-            LockSupport.parkNanos(1_000_000);
-        }
+        eventually(count + " warnings", () -> lines(Level.WARN), warnings -> warnings.size() >= count);
         assertThat(lines(Level.WARN)).hasSize(count).allMatch(line -> line.contains("127.0.0.1:"));
         assertThat(lines(Level.WARN).get(count - 1)).contains(text);
     }

@@ -2,7 +2,7 @@
 package io.headrace.verticles.control;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_MILLIS;
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.control.ServerResponse;
@@ -27,7 +27,6 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,13 +92,7 @@ final class PlainTextCallHandlerTest {
     }
 
     private void awaitAllClosed() {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (limit.openConnections() > 0) {
-            assertThat(System.nanoTime())
-                    .as("all connections closed before the deadline")
-                    .isLessThan(deadline);
-            LockSupport.parkNanos(1_000_000);
-        }
+        eventually("no open connections", limit::openConnections, open -> open <= 0);
     }
 
     @Test

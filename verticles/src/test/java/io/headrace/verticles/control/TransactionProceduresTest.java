@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.control.ControlFixtures.MISSING;
 import static io.headrace.verticles.control.ControlFixtures.STREAM;
 import static io.headrace.verticles.control.ControlFixtures.id;
@@ -157,10 +157,7 @@ final class TransactionProceduresTest {
     }
 
     private void awaitState(TxnId id, TxnState.State expected) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (state(STREAM, id) != expected) {
-            assertThat(System.nanoTime()).as("%s", expected).isLessThan(deadline);
-        }
+        eventually("state " + expected, () -> state(STREAM, id), expected::equals);
     }
 
     private PingTxnStatus.Status ping(StreamInfo stream, TxnId id, long lease) {

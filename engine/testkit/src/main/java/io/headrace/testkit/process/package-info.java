@@ -2,7 +2,8 @@
 
 /**
  * Runs the packaged server and other programs as child processes. Methods block the calling test thread. Depends only
- * on the JDK, because the Pravega client, Flink and Spark tests have their own library versions.
+ * on the JDK and Awaitility, because the Pravega client, Flink and Spark tests have their own library
+ * versions.
  */
 @NullMarked
 package io.headrace.testkit.process;

@@ -2,7 +2,7 @@
 
 /**
  * Test utilities for waiting on other threads and processes. They block, so they must never run on an event loop or in
- * the simulator. Like {@code testkit.net}, this package depends only on the JDK.
+ * the simulator. This package depends only on the JDK and Awaitility, which the tests of all modules have.
  */
 @NullMarked
 package io.headrace.testkit.waiting;

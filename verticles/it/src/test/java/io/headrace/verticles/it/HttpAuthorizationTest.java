@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.nimbusds.jose.JOSEException;
@@ -118,10 +118,7 @@ final class HttpAuthorizationTest {
 
     /** Polls because the server reloads accounts only periodically. */
     private void awaitOk(String path, String user) {
-        long deadline = System.nanoTime() + HANG_NANOS;
-        while (status(HttpMethod.GET, path, user) != 200) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-        }
+        eventually("access to " + path, () -> status(HttpMethod.GET, path, user), status -> status == 200);
     }
 
     @AfterEach
