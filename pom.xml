@@ -96,6 +96,10 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hadoop.version>3.5.0</hadoop.version>
     <aws-sdk.version>2.57.8</aws-sdk.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <!-- These two are not managed here, which would override the versions of the Pravega client, Flink and Spark. -->
+    <gson.version>2.15.0</gson.version>
+    <commons-collections.version>4.6.0</commons-collections.version>
     <!-- An S3 server for tests, followed by its dependencies. -->
     <s3proxy.version>4.0.0</s3proxy.version>
     <s3proxy.guava.version>33.6.0-jre</s3proxy.guava.version>
@@ -395,6 +399,11 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
         <version>${protobuf.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
       <dependency>
         <groupId>io.reactivex.rxjava3</groupId>

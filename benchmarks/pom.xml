@@ -33,6 +33,12 @@
         <artifactId>protobuf-java</artifactId>
         <version>3.21.12</version>
       </dependency>
+      <dependency>
+        <!-- The version that the Pravega client is tested with. -->
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>32.1.2-jre</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
