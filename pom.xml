@@ -114,10 +114,10 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
     <testng.version>7.3.0</testng.version>
-    <archunit.version>1.4.1</archunit.version>
+    <archunit.version>1.5.0</archunit.version>
 
     <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.12.10</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-format.version>2.80.0</palantir-format.version>
     <prettier.version>3.10.3</prettier.version>
   </properties>
@@ -803,7 +803,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.5.6</version>
           <configuration>
             <forkCount>${test.jvms}</forkCount>
             <groups>${test.tags}</groups>
@@ -897,7 +897,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.5.6</version>
         <configuration>
           <!-- Many tests spend time waiting, so run several JVMs in parallel. -->
           <forkCount>${test.jvms}</forkCount>

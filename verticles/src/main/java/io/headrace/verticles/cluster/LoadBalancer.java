@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -195,7 +196,7 @@ final class LoadBalancer {
     }
 
     private void move(String partition, Bin from, Bin to, String reason) {
-        double load = from.movable.remove(partition);
+        double load = Objects.requireNonNull(from.movable.remove(partition));
         from.total -= load;
         to.total += load;
         moves.add(new PartitionMove(nowMillis, List.of(partition), from.node.id(), to.node.id(), reason));
