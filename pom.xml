@@ -40,8 +40,7 @@
     <module>server/cli</module>
     <module>server</module>
     <module>server/junit</module>
-    <module>client-reactive/it</module>
-    <module>verticles/it</module>
+    <module>server/it</module>
     <module>server/compatibility</module>
     <module>client-reactive/connectors</module>
     <module>docker</module>

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-client-reactive</artifactId>
   <name>Headrace Client</name>
-  <description>The reactive client. Integration tests are in the server module, which depends on this one.</description>
+  <description>The reactive client. Integration tests are in server/it.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>

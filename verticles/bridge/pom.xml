@@ -10,7 +10,7 @@
   </parent>
   <artifactId>headrace-bridge</artifactId>
   <name>Headrace Bridge</name>
-  <description>Serves Headrace on the Vert.x event bus, through the reactive client. Integration tests are in verticles/it.</description>
+  <description>Serves Headrace on the Vert.x event bus, through the reactive client. Integration tests are in server/it.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>

@@ -32,7 +32,7 @@ final class PriceBusConsumerTest {
 
     @Test
     void rejectsEventWhoseUpsertFailsOnAnotherThread() throws Exception {
-        ExampleConsumers.compile(Path.of("../examples/PriceBusConsumer.java"), directory);
+        ExampleConsumers.compile(Path.of("../../verticles/examples/PriceBusConsumer.java"), directory);
         try (URLClassLoader classes =
                 new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
             String inbox = deploy(classes, (key, value) -> failingAfterFirstUse());

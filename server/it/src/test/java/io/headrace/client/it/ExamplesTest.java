@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 
 /** Verifies that the client's Javadoc examples compile by requiring a copy of each in this file. */
 final class ExamplesTest {
-    private static final Path API = Path.of("..", "src", "main", "java", "io", "headrace", "client");
+    private static final Path API = Path.of("../../client-reactive/src/main/java/io/headrace/client");
     private static final Path THIS_FILE =
             Path.of("src", "test", "java", "io", "headrace", "client", "it", "ExamplesTest.java");
     private static final Pattern EXAMPLE = Pattern.compile("<pre>\\{@code(.*?)}</pre>", Pattern.DOTALL);

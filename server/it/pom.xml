@@ -8,9 +8,9 @@
     <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>headrace-verticles-it</artifactId>
-  <name>Headrace Verticles: Integration Tests</name>
-  <description>Tests HTTP, WebSocket and the console against a server. A separate module, because the server depends on the verticles.</description>
+  <artifactId>headrace-server-it</artifactId>
+  <name>Headrace Server: Integration Tests</name>
+  <description>Tests the reactive client, HTTP, WebSocket, the event bus bridge and the console against a server.</description>
 
   <dependencies>
     <dependency>
@@ -33,6 +33,26 @@
     <dependency>
       <groupId>io.headrace</groupId>
       <artifactId>headrace-test-runner</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-junit5</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-opentelemetry</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.reactivestreams</groupId>
+      <artifactId>reactive-streams-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.testng</groupId>
+      <artifactId>testng</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

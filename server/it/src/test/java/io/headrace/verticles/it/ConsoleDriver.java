@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Simulates a user of the console in a browser. */
 final class ConsoleDriver implements AutoCloseable {
-    private static final Path AXE = Path.of("../console/node_modules/axe-core/axe.min.js");
+    private static final Path AXE = Path.of("../../verticles/console/node_modules/axe-core/axe.min.js");
     private static final Path SCREENSHOTS = Path.of("../../docs/console");
     private static final int WIDTH = 1180;
     private static final int HEIGHT = 760;
