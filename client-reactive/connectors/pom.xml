@@ -211,7 +211,6 @@
     <profile>
       <id>long</id>
       <modules>
-        <module>pravega-client</module>
         <module>spark-jobs</module>
       </modules>
       <dependencies>
@@ -245,7 +244,6 @@
     <profile>
       <id>soak</id>
       <modules>
-        <module>pravega-client</module>
         <module>spark-jobs</module>
       </modules>
       <dependencies>

@@ -50,7 +50,7 @@
     <!-- For build order only: these clients run in separate processes. -->
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-connector-pravega-client</artifactId>
+      <artifactId>headrace-compatibility</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

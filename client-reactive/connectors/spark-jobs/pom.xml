@@ -84,7 +84,7 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-connector-pravega-client</artifactId>
+      <artifactId>headrace-compatibility</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

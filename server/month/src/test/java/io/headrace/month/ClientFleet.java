@@ -50,7 +50,7 @@ final class ClientFleet implements AutoCloseable {
         client = HeadraceClient.connect(options);
         gateway = new GatewayClient(deployment.gateway(), clock);
         application.deployVerticle(new BridgeVerticle(client)).await();
-        pravega = launch("pravega-client", "io.headrace.connector.pravega.PravegaMonthProgram");
+        pravega = launch(Path.of("../compatibility"), "io.headrace.compatibility.PravegaMonthProgram");
         javaScript = new LineProcess(
                 directory.resolve("javascript.log"),
                 List.of(
@@ -64,15 +64,15 @@ final class ClientFleet implements AutoCloseable {
     }
 
     /** Runs a {@link ClientProgram} on the test class path of a connector module. */
-    private LineProcess launch(String module, String program) throws IOException {
-        Path target = CONNECTORS.resolve(module).resolve("target");
+    private LineProcess launch(Path module, String program) throws IOException {
+        Path target = module.resolve("target");
         String classPath = String.join(
                 File.pathSeparator,
                 target.resolve("test-classes").toString(),
                 target.resolve("classes").toString(),
                 Files.readString(target.resolve("classpath.txt")).strip());
         LineProcess process = new LineProcess(
-                directory.resolve(module + ".log"),
+                directory.resolve(module.getFileName() + ".log"),
                 classPath,
                 // The Pravega client sizes its thread pools by CPU count and starves with only two.
                 "-XX:ActiveProcessorCount=8",
@@ -168,8 +168,8 @@ final class ClientFleet implements AutoCloseable {
     }
 
     void addConnectors(StreamWorkload workload) throws Exception {
-        LineProcess flink = launch("flink", "io.headrace.flink.FlinkMonthProgram");
-        LineProcess spark = launch("spark", "io.headrace.spark.SparkMonthProgram");
+        LineProcess flink = launch(CONNECTORS.resolve("flink"), "io.headrace.flink.FlinkMonthProgram");
+        LineProcess spark = launch(CONNECTORS.resolve("spark"), "io.headrace.spark.SparkMonthProgram");
 
         StreamAuditor stream = workload.stream;
         workload.jobs.add(new CheckedReader("Flink", new ExternalClient(flink, stream.name), Recovery.SEEK, stream));

@@ -86,8 +86,8 @@ final class ConnectorInteropIT {
                 .save();
         flink("by-flink");
         exchange(
-                classPath("pravega-client"),
-                "io.headrace.connector.pravega.StreamExchangeProgram",
+                classPath("../../server/compatibility", "classpath.txt"),
+                "io.headrace.compatibility.StreamExchangeProgram",
                 "by-client",
                 "by-flink",
                 "by-spark");
@@ -195,16 +195,19 @@ final class ConnectorInteropIT {
                             file -> file.getFileName().toString().matches("headrace-connector-flink-[^a-z]*\\.jar"))
                     .findFirst()
                     .orElseThrow();
-            exchange(jar + File.pathSeparator + classPath("flink"), "io.headrace.flink.StreamExchangeProgram", streams);
+            exchange(
+                    jar + File.pathSeparator + classPath("flink", "libraries.txt"),
+                    "io.headrace.flink.StreamExchangeProgram",
+                    streams);
         }
     }
 
     /** Returns the test class path of another module. */
-    private static String classPath(String module) throws IOException {
+    private static String classPath(String module, String libraryList) throws IOException {
         Path built = CONNECTORS.resolve(module).resolve("target");
         return built.resolve("test-classes")
                 + File.pathSeparator
-                + Files.readString(built.resolve("libraries.txt")).strip();
+                + Files.readString(built.resolve(libraryList)).strip();
     }
 
     /** Runs a program that writes the {@code events} file to the first stream and reads the other streams. */

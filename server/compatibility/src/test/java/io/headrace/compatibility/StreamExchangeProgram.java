@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.connector.pravega;
+package io.headrace.compatibility;
 
 import io.pravega.client.ClientConfig;
 import io.pravega.client.EventStreamClientFactory;
