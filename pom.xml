@@ -25,7 +25,6 @@
     <module>engine/testkit/runner</module>
     <module>codecs</module>
     <module>codecs/pem</module>
-    <module>codecs/platform</module>
     <module>verticles/security</module>
     <module>client-reactive</module>
     <module>client-reactive/formats</module>
@@ -160,11 +159,6 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-pem</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.headrace</groupId>
-        <artifactId>headrace-platform</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

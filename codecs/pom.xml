@@ -9,7 +9,7 @@
   </parent>
   <artifactId>headrace-codecs</artifactId>
   <name>Headrace Codecs</name>
-  <description>Names, hashes and messages shared by Headrace clients and servers.</description>
+  <description>Names, hashes and messages shared by Headrace clients and servers, and file and thread utilities for servers.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>

@@ -17,7 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-platform</artifactId>
+      <artifactId>headrace-codecs</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

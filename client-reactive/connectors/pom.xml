@@ -168,6 +168,8 @@
                       <exclude>META-INF/proguard/**</exclude>
                       <exclude>META-INF/services/reactor.blockhound.*</exclude>
                       <exclude>google/protobuf/*.proto</exclude>
+                      <!-- Only for the server and the CLI. -->
+                      <exclude>io/headrace/platform/**</exclude>
                     </excludes>
                   </filter>
                 </filters>

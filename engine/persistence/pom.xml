@@ -30,10 +30,6 @@
       <artifactId>headrace-pem</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.headrace</groupId>
-      <artifactId>headrace-platform</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.apache.bookkeeper</groupId>
       <artifactId>bookkeeper-server</artifactId>
     </dependency>

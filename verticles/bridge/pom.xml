@@ -27,10 +27,6 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-platform</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.headrace</groupId>
       <artifactId>headrace-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -27,10 +27,6 @@
       <artifactId>headrace-pem</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.headrace</groupId>
-      <artifactId>headrace-platform</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>

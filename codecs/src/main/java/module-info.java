@@ -2,12 +2,16 @@
 
 /** Names, hashes and messages that the client shares with the server. Not an API for applications. */
 // Protocol Buffers declares its module name only in its manifest.
-@SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
+// The targets of the qualified export are built later.
+@SuppressWarnings({"module", "requires-automatic", "requires-transitive-automatic"})
 module io.headrace.codecs {
     requires transitive com.google.protobuf;
     requires transitive io.netty.buffer;
     requires transitive org.jspecify;
     requires io.netty.common;
+    requires org.slf4j;
+    // Only for io.headrace.platform, which the client does not use.
+    requires static jdk.net;
 
     exports io.headrace.codecs.control;
     exports io.headrace.codecs.flow;
@@ -16,4 +20,13 @@ module io.headrace.codecs {
     exports io.headrace.codecs.record;
     exports io.headrace.codecs.versioned;
     exports io.headrace.codecs.wire;
+    exports io.headrace.platform to
+            headrace.bridge,
+            headrace.cli,
+            headrace.persistence,
+            headrace.security,
+            headrace.server,
+            headrace.tiering,
+            headrace.tiering.remote,
+            headrace.verticles;
 }

@@ -112,6 +112,15 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx..", "org.apache..", "io.netty.channel..", "java.net..");
 
+    /** These utilities may block, and the connector jars omit them. */
+    @ArchTest
+    static final ArchRule CLIENT_USES_NO_PLATFORM_UTILITIES = noClasses()
+            .that()
+            .resideInAnyPackage("io.headrace.client..", "io.headrace.codecs..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("io.headrace.platform..");
+
     @ArchTest
     static final ArchRule CLI_USES_NO_SERVER_COMPONENTS = noClasses()
             .that()
