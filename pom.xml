@@ -27,7 +27,6 @@
     <module>codecs/pem</module>
     <module>verticles/security</module>
     <module>client-reactive</module>
-    <module>client-reactive/formats</module>
     <module>client-reactive/mirror</module>
     <module>tiering</module>
     <module>engine</module>
@@ -195,11 +194,6 @@
       <dependency>
         <groupId>io.headrace</groupId>
         <artifactId>headrace-cli</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.headrace</groupId>
-        <artifactId>headrace-formats</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -169,6 +169,7 @@
                       <exclude>META-INF/services/reactor.blockhound.*</exclude>
                       <exclude>google/protobuf/*.proto</exclude>
                       <!-- Only for the server and the CLI. -->
+                      <exclude>io/headrace/formats/**</exclude>
                       <exclude>io/headrace/platform/**</exclude>
                     </excludes>
                   </filter>

@@ -30,10 +30,6 @@
       <artifactId>headrace-security</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.headrace</groupId>
-      <artifactId>headrace-formats</artifactId>
-    </dependency>
-    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

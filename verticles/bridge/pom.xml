@@ -23,10 +23,6 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
-      <artifactId>headrace-formats</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.headrace</groupId>
       <artifactId>headrace-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -2,7 +2,8 @@
 
 /** The reactive client. Applications start at {@link io.headrace.client.HeadraceClient}. */
 // Protocol Buffers and Reactive Streams declare their module names only in their manifests.
-@SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
+// The targets of the qualified export are built later.
+@SuppressWarnings({"module", "requires-automatic", "requires-transitive-automatic"})
 module io.headrace.client {
     requires transitive io.reactivex.rxjava3;
     requires transitive io.vertx.core;
@@ -23,4 +24,9 @@ module io.headrace.client {
     exports io.headrace.client.admin;
     exports io.headrace.client.spi;
     exports io.headrace.client.spi.admin;
+    exports io.headrace.formats to
+            headrace.bridge,
+            headrace.cli,
+            headrace.server,
+            headrace.verticles;
 }
