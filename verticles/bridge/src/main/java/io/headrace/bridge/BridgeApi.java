@@ -7,9 +7,9 @@ import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.bridge.member.SocketMembershipManager;
-import io.headrace.bridge.member.SocketMembershipManager.Reader;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.member.PeerMembershipManager;
+import io.headrace.bridge.member.PeerMembershipManager.Reader;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.Checkpoint;
@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
 final class BridgeApi {
     private static final Logger LOG = LoggerFactory.getLogger(BridgeApi.class);
 
-    /** Each member buffers up to {@code SocketMembership.MAX_PENDING_BYTES}. */
+    /** Each member buffers up to {@code PeerMembership.MAX_PENDING_BYTES}. */
     private static final int MAX_MEMBERS = 128;
 
     private static final int MAX_ADDRESS_LENGTH = 255;
@@ -80,7 +80,7 @@ final class BridgeApi {
     private final GatewayPublisher publisher;
     private final StreamCreator creator;
     private final ProducerRegistry producers;
-    private final SocketMembershipManager memberships;
+    private final PeerMembershipManager memberships;
     private final BridgeNotifier notifier;
     private final BridgeWatchManager tableWatches;
     private final Set<BridgeMember> members = new HashSet<>();
@@ -95,7 +95,7 @@ final class BridgeApi {
         this.creator = client.administration()::createStreamOnAppend;
         this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
         UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
-        this.memberships = new SocketMembershipManager(
+        this.memberships = new PeerMembershipManager(
                 client, context, new LargeEventFetcher(client, context, unsent), MemoryLimiter.unlimited());
         this.notifier = new BridgeNotifier(client, context);
         this.tableWatches = new BridgeWatchManager(client, context, unsent);
@@ -182,7 +182,7 @@ final class BridgeApi {
     }
 
     private Future<JsonObject> append(JsonBody body) {
-        SocketMessage request = SocketMessage.of(body.allowOnly(APPEND_FIELDS));
+        PeerMessage request = PeerMessage.of(body.allowOnly(APPEND_FIELDS));
         StreamName stream = request.stream();
         List<StreamRecord<byte[]>> events =
                 body.objects("events").stream().map(EventJson::parseEnvelope).toList();
@@ -216,7 +216,7 @@ final class BridgeApi {
     }
 
     private Future<JsonObject> lastSequence(JsonBody body) {
-        SocketMessage request = SocketMessage.of(body.allowOnly(Set.of("stream", "producer")));
+        PeerMessage request = PeerMessage.of(body.allowOnly(Set.of("stream", "producer")));
         return producers
                 .lastSequenceForRequest(new ProducerRegistry.Name(request.stream(), request.producer()), creator)
                 .map(last -> JsonObject.of("op", "producer", "last", last));
@@ -237,12 +237,12 @@ final class BridgeApi {
     }
 
     private Future<JsonObject> watchTable(JsonBody body) {
-        SocketMessage request = SocketMessage.of(body.allowOnly(BridgeWatchManager.FIELDS));
+        PeerMessage request = PeerMessage.of(body.allowOnly(BridgeWatchManager.FIELDS));
         return tableWatches.watch(address(body), request.watchRequest());
     }
 
     private Future<JsonObject> join(JsonBody body) {
-        SocketMessage request = SocketMessage.of(body.allowOnly(JOIN_FIELDS));
+        PeerMessage request = PeerMessage.of(body.allowOnly(JOIN_FIELDS));
         String address = address(body);
         ConsumerOptions consumerOptions = request.consumerOptions();
         long batchSize = body.has("batchSize")
@@ -276,7 +276,7 @@ final class BridgeApi {
 
     private Future<JsonObject> checkpoint(JsonBody body) {
         StreamName group =
-                SocketMessage.of(body.allowOnly(Set.of("group", "name"))).group();
+                PeerMessage.of(body.allowOnly(Set.of("group", "name"))).group();
         String name = body.textOr("name", UUID.randomUUID().toString());
         if (!Names.isUserName(name)) {
             throw body.badField("name", "must consist of up to 255 letters, digits, dots and hyphens");

@@ -3,9 +3,9 @@ package io.headrace.bridge;
 
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.member.MemberPeer;
-import io.headrace.bridge.member.SocketMembership;
+import io.headrace.bridge.member.PeerMembership;
 import io.headrace.bridge.protocol.PeerFailure;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Event;
 import io.headrace.formats.EventJson;
@@ -59,7 +59,7 @@ final class BridgeMember implements MemberPeer {
     private final ConsumerOptions options;
 
     /** Null before the member has joined and after it has left. */
-    private @Nullable SocketMembership membership;
+    private @Nullable PeerMembership membership;
 
     private Runnable onSilent = () -> {};
     private Batch next = new Batch();
@@ -73,7 +73,7 @@ final class BridgeMember implements MemberPeer {
         this.options = options;
     }
 
-    void attach(SocketMembership joined) {
+    void attach(PeerMembership joined) {
         membership = joined;
     }
 
@@ -112,9 +112,8 @@ final class BridgeMember implements MemberPeer {
 
     @Override
     public void recall(String id, String deliveryId) {
-        SocketMembership member = membership;
-        if (member != null
-                && next.events.removeIf(event -> deliveryId.equals(event.getString(SocketMessage.DELIVERY)))) {
+        PeerMembership member = membership;
+        if (member != null && next.events.removeIf(event -> deliveryId.equals(event.getString(PeerMessage.DELIVERY)))) {
             member.release(deliveryId);
             member.permit(1);
             if (next.events.isEmpty()) {
@@ -130,7 +129,7 @@ final class BridgeMember implements MemberPeer {
     }
 
     private Future<Message<Object>> request(List<JsonObject> events, Duration timeout) {
-        JsonObject message = SocketMessage.response("events", reader).put("events", new JsonArray(events));
+        JsonObject message = PeerMessage.response("events", reader).put("events", new JsonArray(events));
         return context.owner()
                 .eventBus()
                 .request(address, message, new DeliveryOptions().setSendTimeout(timeout.toMillis()));
@@ -163,13 +162,13 @@ final class BridgeMember implements MemberPeer {
     }
 
     private void sendBatch() {
-        SocketMembership member = membership;
+        PeerMembership member = membership;
         if (isAwaitingReply || isAwaitingHeartbeat || member == null || next.events.isEmpty()) {
             return;
         }
         Batch batch = takeNext();
         isAwaitingReply = true;
-        batch.events.forEach(event -> member.extendTimeout(event.getString(SocketMessage.DELIVERY)));
+        batch.events.forEach(event -> member.extendTimeout(event.getString(PeerMessage.DELIVERY)));
         request(batch.events, options.ackTimeout()).onComplete(reply -> {
             isAwaitingReply = false;
             try {
@@ -184,12 +183,12 @@ final class BridgeMember implements MemberPeer {
     }
 
     private void onReply(Batch batch, AsyncResult<Message<Object>> reply) {
-        SocketMembership member = membership;
+        PeerMembership member = membership;
         if (member == null) {
             return;
         }
         List<String> deliveries = batch.events.stream()
-                .map(event -> event.getString(SocketMessage.DELIVERY))
+                .map(event -> event.getString(PeerMessage.DELIVERY))
                 .toList();
         if (reply.succeeded()) {
             Map<String, Exception> errors = parseErrors(reply.result().body(), deliveries);
@@ -228,10 +227,10 @@ final class BridgeMember implements MemberPeer {
         Map<String, Exception> errors = new HashMap<>();
         for (JsonBody entry :
                 JsonBody.parse(json.encode()).allowOnly(Set.of("nack")).objects("nack")) {
-            SocketMessage nack = SocketMessage.of(
-                    entry.allowOnly(Set.of(SocketMessage.DELIVERY, "error", "permanent", "delayMillis")));
+            PeerMessage nack =
+                    PeerMessage.of(entry.allowOnly(Set.of(PeerMessage.DELIVERY, "error", "permanent", "delayMillis")));
             if (!deliveries.contains(nack.delivery())) {
-                throw entry.badField(SocketMessage.DELIVERY, "must identify an event of the answered batch");
+                throw entry.badField(PeerMessage.DELIVERY, "must identify an event of the answered batch");
             }
             errors.put(nack.delivery(), nack.error());
         }
@@ -245,7 +244,7 @@ final class BridgeMember implements MemberPeer {
 
     @Override
     public void sendError(String id, Throwable cause) {
-        respond(SocketMessage.errorResponse(id, BridgeApi.toProblem(cause)));
+        respond(PeerMessage.errorResponse(id, BridgeApi.toProblem(cause)));
     }
 
     @Override

@@ -2,7 +2,7 @@
 package io.headrace.bridge;
 
 import io.headrace.bridge.flow.RxFutureAdapter;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamIdentity;
@@ -71,7 +71,7 @@ final class BridgeNotifier {
 
     /** Starts or renews a watch, and returns the current state. */
     Future<JsonObject> watch(JsonBody body) {
-        SocketMessage request = SocketMessage.of(body.allowOnly(Set.of("stream", "group")));
+        PeerMessage request = PeerMessage.of(body.allowOnly(Set.of("stream", "group")));
         boolean isGroup = body.has("group");
         if (isGroup == body.has("stream")) {
             throw ProblemException.badRequest("exactly one of stream and group must be specified");

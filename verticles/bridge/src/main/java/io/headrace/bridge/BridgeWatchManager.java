@@ -6,7 +6,7 @@ import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.table.ChangeBatch;
 import io.headrace.bridge.table.PeerWatch;
 import io.headrace.bridge.table.TableSelection;
@@ -98,7 +98,7 @@ final class BridgeWatchManager {
 
         @Override
         public void onWatching() {
-            started.complete(SocketMessage.response("watching", id));
+            started.complete(PeerMessage.response("watching", id));
         }
 
         void sendHeartbeat() {
@@ -114,7 +114,7 @@ final class BridgeWatchManager {
 
         private Future<Void> request(JsonObject fields) {
             isAwaitingReply = true;
-            return bus.request(address, SocketMessage.response("changes", id).mergeIn(fields))
+            return bus.request(address, PeerMessage.response("changes", id).mergeIn(fields))
                     .andThen(this::onReply)
                     .mapEmpty();
         }
@@ -139,7 +139,7 @@ final class BridgeWatchManager {
         public void onFailure(Throwable cause) {
             watches.remove(this);
             if (!started.tryFail(cause)) {
-                bus.send(address, SocketMessage.errorResponse(id, BridgeApi.toProblem(cause)));
+                bus.send(address, PeerMessage.errorResponse(id, BridgeApi.toProblem(cause)));
             }
         }
 

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.Event;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The remote end of a {@link SocketMembership}: a WebSocket or an event bus address. */
+/** The remote end of a {@link PeerMembership}: a WebSocket or an event bus address. */
 public interface MemberPeer {
     /**
      * An event in the peer's representation.
@@ -50,7 +50,7 @@ public interface MemberPeer {
 
     /** Asks the peer to release a delivery that it has not started. */
     default void recall(String id, String deliveryId) {
-        respond(SocketMessage.response("recall", id).put(SocketMessage.DELIVERY, deliveryId));
+        respond(PeerMessage.response("recall", id).put(PeerMessage.DELIVERY, deliveryId));
     }
 
     /** Responds to a message with an error. */

@@ -118,7 +118,7 @@ public enum SocketFormat {
             values.add(value);
         }
         return BINARY.encode(
-                SocketMessage.response("events", id).put("events", metadata),
+                PeerMessage.response("events", id).put("events", metadata),
                 values.size() == 1
                         ? values.get(0)
                         : ByteBufUtil.getBytes(Unpooled.wrappedBuffer(values.toArray(byte[][]::new))));

@@ -146,12 +146,12 @@ final class SocketMembershipTest {
         public void onRecall(Runnable action) {}
     }
 
-    private SocketMembership join(Flowable<Event<byte[]>> events) {
+    private PeerMembership join(Flowable<Event<byte[]>> events) {
         return join(events, false);
     }
 
-    private SocketMembership join(Flowable<Event<byte[]>> events, boolean isStale) {
-        SocketMembership member = new SocketMembership(
+    private PeerMembership join(Flowable<Event<byte[]>> events, boolean isStale) {
+        PeerMembership member = new PeerMembership(
                 "g",
                 StreamName.of("s/g"),
                 peer,
@@ -175,7 +175,7 @@ final class SocketMembershipTest {
         return done.future().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
-    private void acknowledge(SocketMembership member, JsonObject event) throws Exception {
+    private void acknowledge(PeerMembership member, JsonObject event) throws Exception {
         onLoop(() -> {
             member.ackUpTo(event.getString("delivery"));
             return true;
@@ -198,7 +198,7 @@ final class SocketMembershipTest {
 
     @Test
     void reportsStaleAcknowledgement() throws Exception {
-        SocketMembership member = join(Flowable.just(event(1)).concatWith(Flowable.never()), true);
+        PeerMembership member = join(Flowable.just(event(1)).concatWith(Flowable.never()), true);
         String delivery = next(peer.events).getString("delivery");
         assertThat(onLoop(() -> catchThrowable(() -> member.ack(delivery))))
                 .isInstanceOf(ProblemException.class)
@@ -207,12 +207,12 @@ final class SocketMembershipTest {
 
     @Test
     void limitsUnacknowledgedEvents() throws Exception {
-        SocketMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number)));
+        PeerMembership member = join(Flowable.range(1, Integer.MAX_VALUE).map(number -> event(number)));
         while (!onLoop(member::isFull)) {
             Thread.onSpinWait();
         }
-        assertThat(peer.events).hasSizeLessThan(SocketMembership.MAX_PENDING_EVENTS + EventFlow.MAX_BATCH_EVENTS);
-        for (int i = 1; i <= 2 * SocketMembership.MAX_PENDING_EVENTS; i++) {
+        assertThat(peer.events).hasSizeLessThan(PeerMembership.MAX_PENDING_EVENTS + EventFlow.MAX_BATCH_EVENTS);
+        for (int i = 1; i <= 2 * PeerMembership.MAX_PENDING_EVENTS; i++) {
             acknowledge(member, next(peer.events));
             assertThat(next(acknowledged)).isEqualTo(event(i).position());
         }

@@ -35,7 +35,7 @@ final class SocketFormatTest {
     void parsesBinaryPublish() {
         String fields = "{\"id\":\"p\",\"stream\":\"a/b\",\"key\":\"k\",\"producer\":\"q\",\"sequence\":7}";
         assertThat(fields).hasSize(0x3f);
-        SocketMessage message = SocketMessage.parse(bytes("02 01 0000003f", fields, "ff 00 fe"));
+        PeerMessage message = PeerMessage.parse(bytes("02 01 0000003f", fields, "ff 00 fe"));
         assertThat(message.op()).isEqualTo(SocketOp.PUBLISH);
         assertThat(message.id()).isEqualTo("p");
         assertThat(message.stream()).isEqualTo(StreamName.of("a/b"));
@@ -47,17 +47,17 @@ final class SocketFormatTest {
 
     @Test
     void acceptsEmptyFields() {
-        SocketMessage message = SocketMessage.parse(bytes("02 04 00000000", "", ""));
+        PeerMessage message = PeerMessage.parse(bytes("02 04 00000000", "", ""));
         assertThat(message.op()).isEqualTo(SocketOp.UNSUBSCRIBE);
         assertThat(message.id()).isEmpty();
     }
 
     @Test
     void encodesBinaryResponses() {
-        JsonObject published = SocketMessage.response("published", "p").put("sequence", 7);
+        JsonObject published = PeerMessage.response("published", "p").put("sequence", 7);
         assertThat(bytesOf(SocketFormat.BINARY.encode(published)))
                 .isEqualTo(bytes("02 81 00000017", "{\"id\":\"p\",\"sequence\":7}", ""));
-        JsonObject event = SocketMessage.response("event", "s").put("position", "position:AA");
+        JsonObject event = PeerMessage.response("event", "s").put("position", "position:AA");
         assertThat(bytesOf(SocketFormat.BINARY.encode(event, new byte[] {1, (byte) 0x80})))
                 .isEqualTo(bytes("02 fe 00000023", "{\"id\":\"s\",\"position\":\"position:AA\"}", "01 80"));
         // Encoding must not modify its input.
@@ -79,7 +79,7 @@ final class SocketFormatTest {
 
     @Test
     void encodesJsonEvents() {
-        JsonObject event = SocketMessage.response("event", "s");
+        JsonObject event = PeerMessage.response("event", "s");
         assertThat(SocketFormat.JSON.encode(event.copy(), "\u00e4".getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(new SocketFrame.Text("{\"op\":\"event\",\"id\":\"s\",\"text\":\"\u00e4\"}"));
         assertThat(SocketFormat.JSON.encode(event.copy(), new byte[] {(byte) 0xff}))
@@ -101,7 +101,7 @@ final class SocketFormatTest {
     }
 
     private static void assertRejected(String hex, String fields, String expectedMessage) {
-        assertThatThrownBy(() -> SocketMessage.parse(bytes(hex, fields, "")).op())
+        assertThatThrownBy(() -> PeerMessage.parse(bytes(hex, fields, "")).op())
                 .isInstanceOfSatisfying(ProblemException.class, problem -> assertThat(problem.status())
                         .isEqualTo(400))
                 .hasMessageContaining(expectedMessage);

@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway.data;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.bridge.member.SocketMembershipManager;
+import io.headrace.bridge.member.PeerMembershipManager;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
@@ -70,7 +70,7 @@ public final class DataApi implements SocketEnvironment {
     private final LargeEventFetcher largeEvents;
     private final GatewayReader reader;
     private final ProducerDispatcher producers;
-    private final SocketMembershipManager memberships;
+    private final PeerMembershipManager memberships;
     private final RequestAdmission admission;
     private final LoopWorkLimiter work;
     private final MemoryLimiter state;
@@ -112,7 +112,7 @@ public final class DataApi implements SocketEnvironment {
         this.responses = new UnsentBytesLimiter(
                 owners.register("pages and table values", new ByteBudget(options.maxBytesInFlight())));
         this.producers = node.producers(client, context);
-        this.memberships = new SocketMembershipManager(client, context, largeEvents, state);
+        this.memberships = new PeerMembershipManager(client, context, largeEvents, state);
         this.budget = owners.register("appends and updates", new ByteBudget(options.maxBytesInFlight()));
         this.receiveBudget =
                 owners.register("partly received requests", new ByteBudget(options.maxBytesInFlight() / 2));

@@ -2,7 +2,7 @@
 package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.MemoryLimiter;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.FailurePolicy;
@@ -108,7 +108,7 @@ public final class SocketAccessFilter {
     }
 
     /** @throws ProblemException if the peer is not authenticated or lacks a required permission */
-    void check(SocketMessage message) {
+    void check(PeerMessage message) {
 
         if (!isAuthenticated() && message.op() != SocketOp.AUTHENTICATE) {
             throw new ProblemException(401, "authentication is required; send an authenticate message first");
@@ -120,7 +120,7 @@ public final class SocketAccessFilter {
     }
 
     /** The gateway writes with its own credentials, so the segment store cannot make these checks. */
-    private void checkEvents(SocketMessage message) {
+    private void checkEvents(PeerMessage message) {
         String request = "publish on a WebSocket";
         Action append = on(Operation.APPEND_STREAM, message.stream());
         Runnable requireUpdate =
@@ -134,12 +134,12 @@ public final class SocketAccessFilter {
     }
 
     /** Returns the producer of a message that has passed {@link #check}. */
-    ProducerRegistry.Name producerOf(SocketMessage message) {
+    ProducerRegistry.Name producerOf(PeerMessage message) {
         return new ProducerRegistry.Name(message.stream(), principal.producerName(message.producer()));
     }
 
     /** Has no default case, so that an operation without an action does not compile. */
-    private static List<Action> actionsOf(SocketMessage message) {
+    private static List<Action> actionsOf(PeerMessage message) {
         return switch (message.op()) {
             // The transaction's stream was authorized when this connection began or resumed the transaction.
             case PUBLISH -> message.hasTransaction() ? FOLLOW_UP : List.of(publishAction(message));
@@ -159,14 +159,14 @@ public final class SocketAccessFilter {
         };
     }
 
-    private static Action publishAction(SocketMessage message) {
+    private static Action publishAction(PeerMessage message) {
         StreamName stream = message.stream();
         return message.op() == SocketOp.PRODUCER || message.hasProducer()
                 ? Action.produce(stream.scope(), stream.name(), message.producer())
                 : on(Operation.APPEND_STREAM, stream).withKeys(KeySelection.NONE);
     }
 
-    private static List<Action> joinActions(SocketMessage message) {
+    private static List<Action> joinActions(PeerMessage message) {
         List<Action> actions = new ArrayList<>(List.of(on(Operation.JOIN_GROUP, message.group())));
         // A join that names streams creates the group if necessary.
         Action create = on(Operation.CREATE_GROUP, message.group());

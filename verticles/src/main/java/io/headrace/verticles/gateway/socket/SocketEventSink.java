@@ -2,9 +2,9 @@
 package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
-import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.client.Event;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventEncoding;
@@ -71,7 +71,7 @@ final class SocketEventSink implements FeedSink {
 
     @Override
     public void onSubscribed(@Nullable StreamCursor start) {
-        peer.respond(start == null ? SocketMessage.response("subscribed", id) : positioned("subscribed", start));
+        peer.respond(start == null ? PeerMessage.response("subscribed", id) : positioned("subscribed", start));
     }
 
     @Override
@@ -102,7 +102,7 @@ final class SocketEventSink implements FeedSink {
     }
 
     private JsonObject positioned(String op, StreamCursor position) {
-        return SocketMessage.response(op, id).put(EventJson.POSITION, position.toString());
+        return PeerMessage.response(op, id).put(EventJson.POSITION, position.toString());
     }
 
     @Override
@@ -176,7 +176,7 @@ final class SocketEventSink implements FeedSink {
     @Override
     public void onEnd() {
         endHandler.run();
-        peer.respond(SocketMessage.response("ended", id));
+        peer.respond(PeerMessage.response("ended", id));
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
@@ -100,14 +100,14 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
      *
      * @param bytes the message size
      */
-    Future<?> publish(String id, SocketMessage message, int bytes) {
+    Future<?> publish(String id, PeerMessage message, int bytes) {
         if (message.hasExpectedPosition()) {
             return publishConditionally(id, message, bytes);
         }
         return message.isBatch() ? publishBatch(id, message, bytes) : publishSingle(id, message, bytes);
     }
 
-    private Future<?> publishConditionally(String id, SocketMessage message, int messageBytes) {
+    private Future<?> publishConditionally(String id, PeerMessage message, int messageBytes) {
         ExpectedPosition expected = message.expectedPosition();
         List<StreamRecord<byte[]>> events = message.isBatch() ? message.records() : List.of(message.record());
         int bytes = decodedBytes(messageBytes, events);
@@ -118,7 +118,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
                 this::startAfterCollected,
                 () -> publisher
                         .publishAt(expected, creator(), events)
-                        .map(result -> SocketMessage.response("published", id).mergeIn(result)));
+                        .map(result -> PeerMessage.response("published", id).mergeIn(result)));
     }
 
     /** Omits the overhead of the first event, which is added for every message. */
@@ -135,12 +135,12 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         return publisher.hasWriter(stream) ? 0 : (int) PeerLimits.CALL_BYTES;
     }
 
-    private Future<?> publishBatch(String id, SocketMessage message, int messageBytes) {
+    private Future<?> publishBatch(String id, PeerMessage message, int messageBytes) {
         List<StreamRecord<byte[]>> events = message.records();
         boolean wantsLocations = message.wantsLocations();
 
         int bytes = decodedBytes(messageBytes, events);
-        JsonObject response = SocketMessage.response("published", id);
+        JsonObject response = PeerMessage.response("published", id);
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
@@ -172,7 +172,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         return response.put("locations", locations);
     }
 
-    private Future<?> publishSingle(String id, SocketMessage message, int messageBytes) {
+    private Future<?> publishSingle(String id, PeerMessage message, int messageBytes) {
         if (message.wantsLocations()) {
             throw ProblemException.badField("locations", "requires a batch in events");
         }
@@ -183,19 +183,19 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
             transactions.checkOpen(transaction);
             return store(id, bytes, () -> transactions
                     .publish(transaction, event)
-                    .map(SocketMessage.response("published", id)));
+                    .map(PeerMessage.response("published", id)));
         } else if (message.hasProducer()) {
             return publishNumbered(id, bytes, access.producerOf(message), message.sequence(), event);
         } else {
             StreamName stream = message.stream();
             return store(id, bytes + setupBytes(stream), 0, this::collect, () -> publisher
                     .publish(stream, creator(), event)
-                    .map(result -> EventJson.putPointer(SocketMessage.response("published", id), result)));
+                    .map(result -> EventJson.putPointer(PeerMessage.response("published", id), result)));
         }
     }
 
     private Future<?> publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
-        JsonObject response = SocketMessage.response("published", id).put("sequence", sequence);
+        JsonObject response = PeerMessage.response("published", id).put("sequence", sequence);
         return storeNumbered(
                 id, bytes, name, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
                         .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
@@ -208,7 +208,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     /** Commits or aborts a transaction, after any of its events that are still waiting for capacity. */
-    Future<?> endTransaction(String id, SocketMessage message, int bytes) {
+    Future<?> endTransaction(String id, PeerMessage message, int bytes) {
         UUID transaction = message.transaction();
         transactions.checkOpen(transaction);
         return store(
@@ -290,11 +290,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     }
 
     /** Responds with the producer's last stored sequence number. */
-    Future<?> queryProducer(String id, SocketMessage message) {
+    Future<?> queryProducer(String id, PeerMessage message) {
         Name name = access.producerOf(message);
         claim(name);
         return peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
-                        .compose(last -> publisher.format(name.stream()).map(format -> SocketMessage.response(
+                        .compose(last -> publisher.format(name.stream()).map(format -> PeerMessage.response(
                                         "producer", id)
                                 .put("last", last)
                                 .put("format", format.name()))))

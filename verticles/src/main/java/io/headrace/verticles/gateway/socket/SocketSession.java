@@ -5,9 +5,9 @@ import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
-import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.PositionConflictException;
@@ -115,7 +115,7 @@ public final class SocketSession implements SocketPeer {
     }
 
     /** A message that has not been handled yet. It waits unparsed, because JSON objects can be twenty times larger. */
-    private record PendingMessage(Supplier<SocketMessage> parser, int bytes) {}
+    private record PendingMessage(Supplier<PeerMessage> parser, int bytes) {}
 
     private final ServerWebSocket socket;
     private final Channel channel;
@@ -280,7 +280,7 @@ public final class SocketSession implements SocketPeer {
 
     private void sendHeartbeat() {
         if (!isFull()) {
-            respond(SocketMessage.response("heartbeat", ""));
+            respond(PeerMessage.response("heartbeat", ""));
         }
     }
 
@@ -301,7 +301,7 @@ public final class SocketSession implements SocketPeer {
             if (done.succeeded()) {
                 vertx.cancelTimer(authenticationTimer);
                 long expires = done.result().expiresMillis();
-                JsonObject response = SocketMessage.response("authenticated", id);
+                JsonObject response = PeerMessage.response("authenticated", id);
                 respond(expires == Long.MAX_VALUE ? response : response.put("expires", expires));
             } else {
                 sendError(id, done.cause());
@@ -445,7 +445,7 @@ public final class SocketSession implements SocketPeer {
 
     private void onText(String text) {
         if (format != SocketFormat.BINARY) {
-            enqueue(() -> SocketMessage.parse(text), text.length());
+            enqueue(() -> PeerMessage.parse(text), text.length());
         } else {
             drainAndClose(SocketCloseReason.unsupportedData(
                     "subprotocol " + format.subProtocol() + " requires binary frames"));
@@ -454,13 +454,13 @@ public final class SocketSession implements SocketPeer {
 
     private void onBinary(Buffer bytes) {
         if (format == SocketFormat.BINARY) {
-            enqueue(() -> SocketMessage.parse(bytes), bytes.length());
+            enqueue(() -> PeerMessage.parse(bytes), bytes.length());
         } else {
             drainAndClose(SocketCloseReason.unsupportedData("messages must be JSON in text frames"));
         }
     }
 
-    private void enqueue(Supplier<SocketMessage> parser, int bytes) {
+    private void enqueue(Supplier<PeerMessage> parser, int bytes) {
         if (state != State.OPEN) {
             return;
         }
@@ -474,7 +474,7 @@ public final class SocketSession implements SocketPeer {
         pendingBytes -= pending.bytes + MESSAGE_OVERHEAD_BYTES;
         chargeWork(pending.bytes);
         reportErrors("", () -> {
-            SocketMessage message = pending.parser.get();
+            PeerMessage message = pending.parser.get();
             String id = message.id();
             reportErrors(id, () -> {
                 if (sequencer.admits(message.op(), id)) {
@@ -490,7 +490,7 @@ public final class SocketSession implements SocketPeer {
         });
     }
 
-    private void start(String id, SocketMessage message, PendingMessage source) {
+    private void start(String id, PeerMessage message, PendingMessage source) {
         if (!CALLS.contains(message.op())) {
             var unused = handle(id, message, source.bytes);
             return;
@@ -535,7 +535,7 @@ public final class SocketSession implements SocketPeer {
     }
 
     /** For one of the {@link #CALLS}, the future completes once the peer has a response. */
-    private Future<?> handle(String id, SocketMessage message, int bytes) {
+    private Future<?> handle(String id, PeerMessage message, int bytes) {
         Future<?> call = Future.succeededFuture();
         if (access.isExpired() && message.op() != SocketOp.AUTHENTICATE) {
             // An error response would fail a request that can succeed after reconnecting.
@@ -562,7 +562,7 @@ public final class SocketSession implements SocketPeer {
             case RELEASE -> subscriptionHandler.release(id, message);
             case EXTEND -> subscriptionHandler.extend(id, message);
             case AUTHENTICATE -> authenticate(id, message.token());
-            case PING -> respond(SocketMessage.response("pong", id));
+            case PING -> respond(PeerMessage.response("pong", id));
         }
         return call;
     }
@@ -611,7 +611,7 @@ public final class SocketSession implements SocketPeer {
     public Future<Void> send(SocketFrame frame) {
         if (heartbeatTimer != NO_TIMER && frame.length() > LARGE_MESSAGE_THRESHOLD) {
             // A script sees nothing of a message until it is complete, which looks like silence on a slow link.
-            respond(SocketMessage.response("heartbeat", "").put("nextSize", frame.length()));
+            respond(PeerMessage.response("heartbeat", "").put("nextSize", frame.length()));
         }
         return isClosed()
                 ? Future.succeededFuture()
@@ -622,14 +622,14 @@ public final class SocketSession implements SocketPeer {
     @Override
     public void sendError(String id, Throwable cause) {
         if (cause instanceof OutOfSequenceException gap) {
-            respond(SocketMessage.errorResponse(id, gap));
+            respond(PeerMessage.errorResponse(id, gap));
         } else if (cause instanceof PositionConflictException conflict) {
-            respond(SocketMessage.errorResponse(id, conflict));
+            respond(PeerMessage.errorResponse(id, conflict));
         } else if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
-            respond(SocketMessage.errorResponse(id, problem));
+            respond(PeerMessage.errorResponse(id, problem));
         } else {
             LOG.error("Unexpected error on WebSocket from {}", socket.remoteAddress(), cause);
-            respond(SocketMessage.errorResponse(id, new ProblemException(500, "internal error")));
+            respond(PeerMessage.errorResponse(id, new ProblemException(500, "internal error")));
         }
     }
 

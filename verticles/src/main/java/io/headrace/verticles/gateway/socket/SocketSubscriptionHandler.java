@@ -3,10 +3,10 @@ package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.PeerSubscription;
 import io.headrace.bridge.flow.RxFutureAdapter;
-import io.headrace.bridge.member.SocketMembership;
-import io.headrace.bridge.member.SocketMembershipManager;
-import io.headrace.bridge.member.SocketMembershipManager.Reader;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.member.PeerMembership;
+import io.headrace.bridge.member.PeerMembershipManager;
+import io.headrace.bridge.member.PeerMembershipManager.Reader;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.table.PeerWatch;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.HeadraceClient;
@@ -31,13 +31,13 @@ public final class SocketSubscriptionHandler {
     private final Context context;
     private final HeadraceClient client;
     private final GatewayReader streams;
-    private final SocketMembershipManager memberships;
+    private final PeerMembershipManager memberships;
 
     private final SocketAccessFilter access;
 
     // Keyed by peer-assigned ID.
     private final Map<String, PeerSubscription> subscriptions = new HashMap<>();
-    private final Map<String, SocketMembership> members = new HashMap<>();
+    private final Map<String, PeerMembership> members = new HashMap<>();
 
     /** IDs of joins in progress. */
     private final Set<String> joining = new HashSet<>();
@@ -50,7 +50,7 @@ public final class SocketSubscriptionHandler {
             Context context,
             HeadraceClient client,
             GatewayReader streams,
-            SocketMembershipManager memberships) {
+            PeerMembershipManager memberships) {
         this.peer = peer;
         this.access = access;
         this.context = context;
@@ -60,7 +60,7 @@ public final class SocketSubscriptionHandler {
     }
 
     /** The future completes once the peer has a response. */
-    Future<?> subscribe(String id, SocketMessage message) {
+    Future<?> subscribe(String id, PeerMessage message) {
         checkCanSubscribe(id);
         ReadRequest request = message.readRequest();
         long permits = message.permits();
@@ -75,7 +75,7 @@ public final class SocketSubscriptionHandler {
     }
 
     /** Watches a table. The future completes once the peer has a response. */
-    Future<?> watch(String id, SocketMessage message) {
+    Future<?> watch(String id, PeerMessage message) {
         checkCanSubscribe(id);
         long permits = message.permits();
         PeerWatch watch = streams.watches()
@@ -98,7 +98,7 @@ public final class SocketSubscriptionHandler {
     }
 
     /** Joins a reader group. The future completes once the peer has a response. */
-    Future<?> join(String id, SocketMessage message) {
+    Future<?> join(String id, PeerMessage message) {
         checkCanSubscribe(id);
         long permits = message.permits();
         ConsumerOptions options = message.consumerOptions();
@@ -132,16 +132,16 @@ public final class SocketSubscriptionHandler {
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            SocketMembership member = memberships.join(
+            PeerMembership member = memberships.join(
                     reader, options, id, peer, access::checkGroupStream, permits, () -> members.remove(id));
             members.put(id, member);
-            peer.respond(SocketMessage.response("joined", id).put("reader", reader.name()));
+            peer.respond(PeerMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {
             peer.sendError(id, e);
         }
     }
 
-    void permit(String id, SocketMessage message) {
+    void permit(String id, PeerMessage message) {
         long permits = message.permits();
         PeerSubscription subscription = subscriptions.get(id);
         if (subscription != null) {
@@ -151,7 +151,7 @@ public final class SocketSubscriptionHandler {
         }
     }
 
-    void ack(String id, SocketMessage message) {
+    void ack(String id, PeerMessage message) {
         if (message.isCumulative()) {
             member(id).ackUpTo(message.delivery());
         } else {
@@ -159,15 +159,15 @@ public final class SocketSubscriptionHandler {
         }
     }
 
-    void nack(String id, SocketMessage message) {
+    void nack(String id, PeerMessage message) {
         member(id).nack(message.delivery(), message.error());
     }
 
-    void release(String id, SocketMessage message) {
+    void release(String id, PeerMessage message) {
         member(id).release(message.delivery());
     }
 
-    void extend(String id, SocketMessage message) {
+    void extend(String id, PeerMessage message) {
         member(id).extendTimeout(message.delivery());
     }
 
@@ -178,11 +178,11 @@ public final class SocketSubscriptionHandler {
         } else {
             member(id).leave();
         }
-        peer.respond(SocketMessage.response("ended", id));
+        peer.respond(PeerMessage.response("ended", id));
     }
 
-    private SocketMembership member(String id) {
-        @Nullable SocketMembership member = members.get(id);
+    private PeerMembership member(String id) {
+        @Nullable PeerMembership member = members.get(id);
         if (member == null) {
             throw ProblemException.badField("id", "\"" + id + "\" does not match any subscription on this connection");
         }
@@ -192,7 +192,7 @@ public final class SocketSubscriptionHandler {
     /** Resumes delivery when the socket becomes writable. */
     void pump() {
         List.copyOf(subscriptions.values()).forEach(PeerSubscription::pump);
-        List.copyOf(members.values()).forEach(SocketMembership::pump);
+        List.copyOf(members.values()).forEach(PeerMembership::pump);
     }
 
     /** Stops delivery when the connection is about to close or has closed. Idempotent. */
@@ -200,7 +200,7 @@ public final class SocketSubscriptionHandler {
         isClosed = true;
         subscriptions.values().forEach(PeerSubscription::cancel);
         subscriptions.clear();
-        List.copyOf(members.values()).forEach(SocketMembership::onConnectionLost);
+        List.copyOf(members.values()).forEach(PeerMembership::onConnectionLost);
         members.clear();
     }
 }

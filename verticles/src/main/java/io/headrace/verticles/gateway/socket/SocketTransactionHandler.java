@@ -3,7 +3,7 @@ package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.RxFutureAdapter;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
@@ -49,14 +49,14 @@ final class SocketTransactionHandler {
         this.publisher = publisher;
     }
 
-    Future<?> begin(String id, SocketMessage message, StreamCreator creator) {
+    Future<?> begin(String id, PeerMessage message, StreamCreator creator) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
         return open(id, "begun", () -> publisher.begin(stream, lease, creator));
     }
 
     /** The future completes once the peer has a response. */
-    Future<?> resume(String id, SocketMessage message) {
+    Future<?> resume(String id, PeerMessage message) {
         StreamName stream = message.stream();
         UUID transaction = message.transaction();
         Duration lease = message.lease();
@@ -123,7 +123,7 @@ final class SocketTransactionHandler {
     }
 
     /** Responds with the status of a transaction, which may belong to another connection. */
-    Future<?> status(String id, SocketMessage message) {
+    Future<?> status(String id, PeerMessage message) {
         StreamName stream = message.stream();
         UUID transaction = message.transaction();
         return peer.trackCall(publisher.status(stream, transaction))
@@ -134,7 +134,7 @@ final class SocketTransactionHandler {
     }
 
     private static JsonObject response(String op, String id, UUID transaction) {
-        return SocketMessage.response(op, id).put("transaction", transaction.toString());
+        return PeerMessage.response(op, id).put("transaction", transaction.toString());
     }
 
     private Transaction<byte[]> find(UUID id) {

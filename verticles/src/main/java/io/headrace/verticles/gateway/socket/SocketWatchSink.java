@@ -1,8 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketFrame;
-import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.table.ChangeBatch;
 import io.headrace.bridge.table.WatchSink;
 import io.netty.channel.Channel;
@@ -26,7 +26,7 @@ final class SocketWatchSink implements WatchSink {
 
     @Override
     public void onWatching() {
-        peer.respond(SocketMessage.response("watching", id));
+        peer.respond(PeerMessage.response("watching", id));
     }
 
     @Override

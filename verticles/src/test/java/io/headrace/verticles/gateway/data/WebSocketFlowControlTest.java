@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway.data;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.HeadraceClient;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
@@ -77,7 +77,7 @@ final class WebSocketFlowControlTest {
             Set.of(),
             OPTIONS.clock());
 
-    private static final String LARGE_MESSAGE = SocketMessage.response("publish", "p")
+    private static final String LARGE_MESSAGE = PeerMessage.response("publish", "p")
             .put("stream", "a/b")
             .put("text", "x".repeat(1_000_000))
             .encode();
@@ -165,8 +165,7 @@ final class WebSocketFlowControlTest {
                 })
                 .get(HANG_SECONDS, TimeUnit.SECONDS);
         // Make a round trip first, because the server pings only registered sessions.
-        socket.sendText(SocketMessage.response("unsubscribe", "s").encode(), true)
-                .get(HANG_SECONDS, TimeUnit.SECONDS);
+        socket.sendText(PeerMessage.response("unsubscribe", "s").encode(), true).get(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(responses.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         for (int i = 0; i < 20; i++) {
             tick();
@@ -282,11 +281,11 @@ final class WebSocketFlowControlTest {
         var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
         Semaphore ended = new Semaphore(0);
         socket.textMessageHandler(response -> ended.release());
-        String subscribe = SocketMessage.response("subscribe", "s")
+        String subscribe = PeerMessage.response("subscribe", "s")
                 .put("stream", "a/b")
                 .put("permits", 1)
                 .encode();
-        String unsubscribe = SocketMessage.response("unsubscribe", "s").encode();
+        String unsubscribe = PeerMessage.response("unsubscribe", "s").encode();
         for (int i = 0; i < 200; i++) {
             var unused = socket.writeTextMessage(subscribe);
             unused = socket.writeTextMessage(unsubscribe);

@@ -3,8 +3,8 @@ package io.headrace.verticles.gateway.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketFormat;
-import io.headrace.bridge.protocol.SocketMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.name.Slots;
@@ -128,7 +128,7 @@ final class ApiSpecRoutesTest {
                 assertThat(schema.getJsonObject("properties").fieldNames())
                         .as(key)
                         .isEqualTo(op.fields());
-                SocketMessage read = SocketMessage.parse(example.encode());
+                PeerMessage read = PeerMessage.parse(example.encode());
                 assertThat(read.op()).isEqualTo(op);
                 SocketMessageTest.readAllFields(read);
             }

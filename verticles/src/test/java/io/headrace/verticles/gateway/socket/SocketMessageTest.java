@@ -4,7 +4,7 @@ package io.headrace.verticles.gateway.socket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.formats.ProblemException;
 import io.vertx.core.buffer.Buffer;
@@ -50,7 +50,7 @@ public final class SocketMessageTest {
         for (int i = 0; i < 10_000; i++) {
             String text = mutate(MESSAGES.get(i % MESSAGES.size()), random);
             try {
-                readAllFields(SocketMessage.parse(text));
+                readAllFields(PeerMessage.parse(text));
                 parsed++;
             } catch (ProblemException problem) {
                 assertThat(problem.status()).as(text).isEqualTo(400);
@@ -71,7 +71,7 @@ public final class SocketMessageTest {
             }
             Buffer message = Buffer.buffer(Arrays.copyOf(bytes, bytes.length - random.nextInt(3) * random.nextInt(9)));
             try {
-                readAllFields(SocketMessage.parse(message));
+                readAllFields(PeerMessage.parse(message));
                 parsed++;
             } catch (ProblemException problem) {
                 assertThat(problem.status()).isEqualTo(400);
@@ -85,7 +85,7 @@ public final class SocketMessageTest {
     private static byte[] toBinary(String text) {
         JsonObject fields = new JsonObject(text);
         SocketOp op = Objects.requireNonNull(SocketOp.forName(fields.getString("op")));
-        byte[] event = SocketMessage.parse(text).op() == SocketOp.PUBLISH ? new byte[] {1, 2, 3} : new byte[0];
+        byte[] event = PeerMessage.parse(text).op() == SocketOp.PUBLISH ? new byte[] {1, 2, 3} : new byte[0];
         List.of("op", "text", "base64").forEach(fields::remove);
         byte[] header = fields.encode().getBytes(StandardCharsets.UTF_8);
         return Buffer.buffer()
@@ -100,16 +100,16 @@ public final class SocketMessageTest {
     @Test
     void rejectsUnpairedSurrogate() {
         String publish = "{\"op\": \"publish\", \"stream\": \"a/b\", \"text\": \"%s\"}";
-        assertThat(SocketMessage.parse(publish.formatted("\\ud83d\\ude00"))
+        assertThat(PeerMessage.parse(publish.formatted("\\ud83d\\ude00"))
                         .record()
                         .value())
                 .containsExactly(0xf0, 0x9f, 0x98, 0x80);
-        SocketMessage unpaired = SocketMessage.parse(publish.formatted("a\\ud83d"));
+        PeerMessage unpaired = PeerMessage.parse(publish.formatted("a\\ud83d"));
         assertThatThrownBy(unpaired::record).hasMessageContaining("unpaired surrogate");
     }
 
     /** Reads every field. */
-    public static void readAllFields(SocketMessage message) {
+    public static void readAllFields(PeerMessage message) {
         message.id();
         switch (message.op()) {
             case PUBLISH -> {

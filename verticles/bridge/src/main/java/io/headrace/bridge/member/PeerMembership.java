@@ -4,7 +4,7 @@ package io.headrace.bridge.member;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.protocol.PeerFailure;
-import io.headrace.bridge.protocol.SocketMessage;
+import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.ClosedException;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Delivery;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * client. The client's heartbeats show that this node is alive, so the member leaves when the peer goes silent. It
  * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
  */
-public final class SocketMembership implements EventFlow.Sink<SocketMembership.EncodedEvent> {
+public final class PeerMembership implements EventFlow.Sink<PeerMembership.EncodedEvent> {
     /** Delivery pauses at this number of unacknowledged events. */
     static final int MAX_PENDING_EVENTS = 1_000;
 
@@ -80,7 +80,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
      * @param checkStream throws {@link ProblemException} if the peer may not read a stream
      * @param endHandler called once when the membership ends
      */
-    SocketMembership(
+    PeerMembership(
             String id,
             StreamName group,
             MemberPeer peer,
@@ -124,9 +124,9 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
         String stream =
                 SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
         String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
-        JsonObject message = SocketMessage.response("event", id)
+        JsonObject message = PeerMessage.response("event", id)
                 .put("stream", stream)
-                .put(SocketMessage.DELIVERY, deliveryId)
+                .put(PeerMessage.DELIVERY, deliveryId)
                 .put("attempt", delivery.attempt());
         // The client skips such events itself, unless they are too large to be read with their headers.
         boolean isForeign = !DeadLetter.replayedFor(event).orElse(group).equals(group);
@@ -192,7 +192,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
         Delivery<byte[]> sent = unacknowledged.get(deliveryId);
         if (sent == null) {
             throw ProblemException.badField(
-                    SocketMessage.DELIVERY,
+                    PeerMessage.DELIVERY,
                     deliveryId.startsWith(deliveryPrefix)
                             ? "has already been answered; send ack or nack only once for each delivery"
                             : "does not belong to this membership; unacknowledged events are delivered again, with a"
@@ -204,7 +204,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
     private static void requireAccepted(boolean isAccepted) {
         if (!isAccepted) {
             throw ProblemException.badField(
-                    SocketMessage.DELIVERY,
+                    PeerMessage.DELIVERY,
                     "is stale because the reader's session was interrupted; the event will be delivered again");
         }
     }
@@ -298,7 +298,7 @@ public final class SocketMembership implements EventFlow.Sink<SocketMembership.E
     @Override
     public void onEnd() {
         leave();
-        peer.respond(SocketMessage.response("ended", id));
+        peer.respond(PeerMessage.response("ended", id));
     }
 
     @Override

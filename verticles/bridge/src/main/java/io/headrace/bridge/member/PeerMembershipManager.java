@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
-public final class SocketMembershipManager {
+public final class PeerMembershipManager {
     /** Identifies a reader in a group. Groups have scoped names, like streams. */
     public record Reader(StreamName group, String name) {}
 
@@ -41,7 +41,7 @@ public final class SocketMembershipManager {
     private final MemoryLimiter state;
     private final Set<MemoryLimiter.Reservation> reservations = new HashSet<>();
 
-    public SocketMembershipManager(
+    public PeerMembershipManager(
             HeadraceClient client, Context context, LargeEventFetcher largeEvents, MemoryLimiter state) {
         this.state = state;
         this.client = client;
@@ -90,7 +90,7 @@ public final class SocketMembershipManager {
     }
 
     /** Joins the group. The client replaces any member with the same name, on this or another node. */
-    public SocketMembership join(
+    public PeerMembership join(
             Reader reader,
             ConsumerOptions options,
             String id,
@@ -100,15 +100,15 @@ public final class SocketMembershipManager {
             Runnable endHandler) {
         BudgetOwner owner = ConnectionOwner.of(peer.channel());
         boolean isAmple = state.hasAmpleCapacity(owner);
-        int pendingBytes = isAmple ? SocketMembership.MAX_PENDING_BYTES : SMALL_PENDING_BYTES;
+        int pendingBytes = isAmple ? PeerMembership.MAX_PENDING_BYTES : SMALL_PENDING_BYTES;
         int batchBytes = isAmple ? peer.batchBytes() : SMALL_BATCH_BYTES;
         GroupReader<byte[]> groupReader = group(reader)
                 .reader(reader.name, Serializers.bytes())
                 .with(EventFlow.readerOptions(batchBytes))
-                .with(options.withMaxPending(SocketMembership.MAX_PENDING_EVENTS, pendingBytes));
+                .with(options.withMaxPending(PeerMembership.MAX_PENDING_EVENTS, pendingBytes));
         MemoryLimiter.Reservation memory = state.reserve(owner, pendingBytes + 4L * batchBytes);
         reservations.add(memory);
-        SocketMembership member = new SocketMembership(
+        PeerMembership member = new PeerMembership(
                 id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), () -> {
                     reservations.remove(memory);
                     memory.release();

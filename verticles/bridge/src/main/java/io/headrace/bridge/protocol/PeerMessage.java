@@ -28,8 +28,8 @@ import java.util.SortedSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Parses incoming WebSocket messages and creates responses. */
-public final class SocketMessage {
+/** Parses the messages of WebSocket and event bus peers, and creates responses. */
+public final class PeerMessage {
     /** The field that identifies one attempt to deliver an event to a group member. */
     public static final String DELIVERY = "delivery";
 
@@ -64,23 +64,23 @@ public final class SocketMessage {
     private @Nullable StreamRecord<byte[]> parsedRecord;
     private @Nullable List<StreamRecord<byte[]>> parsedBatch;
 
-    private SocketMessage(JsonBody body, @Nullable SocketOp binaryOp, byte @Nullable [] event) {
+    private PeerMessage(JsonBody body, @Nullable SocketOp binaryOp, byte @Nullable [] event) {
         this.body = body;
         this.binaryOp = binaryOp;
         this.event = event;
     }
 
-    public static SocketMessage parse(String text) {
-        return new SocketMessage(JsonBody.parse(text), null, null);
+    public static PeerMessage parse(String text) {
+        return new PeerMessage(JsonBody.parse(text), null, null);
     }
 
     /** Wraps the fields of an event bus request, whose address takes the place of the operation. */
-    public static SocketMessage of(JsonBody body) {
-        return new SocketMessage(body, null, null);
+    public static PeerMessage of(JsonBody body) {
+        return new PeerMessage(body, null, null);
     }
 
     /** Parses a message of the binary protocol; see {@link SocketFormat}. */
-    public static SocketMessage parse(Buffer bytes) {
+    public static PeerMessage parse(Buffer bytes) {
         if (bytes.length() < SocketFormat.HEADER_BYTES) {
             throw ProblemException.badRequest(
                     "message must be at least " + SocketFormat.HEADER_BYTES + " bytes, got " + bytes.length());
@@ -100,7 +100,7 @@ public final class SocketMessage {
         }
         int end = SocketFormat.HEADER_BYTES + (int) fields;
         JsonBody body = JsonBody.parse(bytes.getString(SocketFormat.HEADER_BYTES, end, StandardCharsets.UTF_8.name()));
-        return new SocketMessage(body, op, bytes.getBytes(end, bytes.length()));
+        return new PeerMessage(body, op, bytes.getBytes(end, bytes.length()));
     }
 
     /** Returns the peer's correlation ID, or an empty string if it is absent. */
