@@ -142,6 +142,17 @@ final class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("io.headrace.server.node", "io.headrace.verticles.gateway.data");
 
+    /** Deployment agents manage servers from the outside, so only their commands may use them. */
+    @ArchTest
+    static final ArchRule SERVER_USES_NO_DEPLOYMENT_AGENTS = noClasses()
+            .that()
+            .resideOutsideOfPackages("io.headrace.server.aws..", "io.headrace.server.kubernetes..")
+            .and()
+            .haveNameNotMatching(".*\\.launch\\.(Aws|Kubernetes)Commands.*")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.headrace.server.aws..", "io.headrace.server.kubernetes..");
+
     @ArchTest
     static final ArchRule GATEWAY_PACKAGES_HAVE_NO_CYCLES =
             slices().matching("io.headrace.verticles.gateway.(*)").should().beFreeOfCycles();
