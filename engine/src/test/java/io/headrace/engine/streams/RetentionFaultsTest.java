@@ -29,7 +29,6 @@ import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.runner.TestTier;
 import java.util.HashMap;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -44,55 +43,64 @@ class RetentionFaultsTest {
     @Test
     @Seeded
     void preservesHeadInvariantsUnderRandomOperations() {
-        IntSummaryStatistics moves = new IntSummaryStatistics();
-        Seeds seeds = Seeds.run(2, 40, seed -> {
-            Random random = new Random(seed);
-            boolean bySize = random.nextBoolean();
-            RetentionPolicy.Type type = bySize ? RetentionPolicy.Type.SIZE : RetentionPolicy.Type.TIME;
-            StreamsHarness rig = rig(1, type, bySize ? random.nextInt(20) : random.nextInt(4_000), Long.MAX_VALUE);
-            List<UUID> groups = List.of(GROUP, new UUID(4, 4));
-            Map<UUID, StreamCut> released = new HashMap<>();
-            for (UUID group : groups) {
-                subscribe(rig, "g" + group, group);
+        Seeds.run(2, 40, RetentionFaultsTest::runRandomOperations);
+    }
+
+    @Test
+    @Tag("long")
+    void advancesHeadUnderRandomOperations() {
+        Seeds.runFixed(40, seed -> assertThat(runRandomOperations(seed))
+                .as("seed %d", seed)
+                .isGreaterThan(2));
+    }
+
+    /** Returns how often the head has moved. */
+    private static int runRandomOperations(long seed) {
+        Random random = new Random(seed);
+        boolean bySize = random.nextBoolean();
+        RetentionPolicy.Type type = bySize ? RetentionPolicy.Type.SIZE : RetentionPolicy.Type.TIME;
+        StreamsHarness rig = rig(1, type, bySize ? random.nextInt(20) : random.nextInt(4_000), Long.MAX_VALUE);
+        List<UUID> groups = List.of(GROUP, new UUID(4, 4));
+        Map<UUID, StreamCut> released = new HashMap<>();
+        for (UUID group : groups) {
+            subscribe(rig, "g" + group, group);
+            StreamCut cut = tail(rig);
+            release(rig, "g" + group, group, cut);
+            released.put(group, cut);
+        }
+        StreamCut head = head(rig);
+        int moved = 0;
+        for (int step = 0; step < 60; step++) {
+            List<SegmentRange> current = current(rig);
+            SegmentRange segment = current.get(random.nextInt(current.size()));
+            append(rig, SegmentNames.segment(S, segment.id()), random.nextInt(6));
+            if (random.nextInt(6) == 0) {
+                scale(rig, random, current);
+            }
+            if (random.nextInt(3) == 0) {
+                UUID group = groups.get(random.nextInt(2));
                 StreamCut cut = tail(rig);
                 release(rig, "g" + group, group, cut);
                 released.put(group, cut);
             }
-            StreamCut head = head(rig);
-            int moved = 0;
-            for (int step = 0; step < 60; step++) {
-                List<SegmentRange> current = current(rig);
-                SegmentRange segment = current.get(random.nextInt(current.size()));
-                append(rig, SegmentNames.segment(S, segment.id()), random.nextInt(6));
-                if (random.nextInt(6) == 0) {
-                    scale(rig, random, current);
-                }
-                if (random.nextInt(3) == 0) {
-                    UUID group = groups.get(random.nextInt(2));
-                    StreamCut cut = tail(rig);
-                    release(rig, "g" + group, group, cut);
-                    released.put(group, cut);
-                }
-                if (random.nextInt(10) == 0) {
-                    rig.crash();
-                }
-                rig.advanceTime(random.nextInt(1_500));
-                EpochGraph graph = new EpochGraph();
-                rig.rows(Row.EpochRow.class).stream()
-                        .filter(row -> row.name().equals(S))
-                        .forEach(row -> graph.add(row.epoch()));
-                StreamCut newHead = head(rig);
-                assertThat(StreamCuts.compare(graph, newHead, head))
-                        .as("head %s must not precede %s", newHead, head)
-                        .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
-                released.forEach((group, cut) ->
-                        assertThat(StreamCuts.compare(graph, cut, newHead)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
-                moved += newHead.equals(head) ? 0 : 1;
-                head = newHead;
+            if (random.nextInt(10) == 0) {
+                rig.crash();
             }
-            moves.accept(moved);
-        });
-        seeds.assertCoverage(() -> assertThat(moves.getAverage()).isGreaterThan(3));
+            rig.advanceTime(random.nextInt(1_500));
+            EpochGraph graph = new EpochGraph();
+            rig.rows(Row.EpochRow.class).stream()
+                    .filter(row -> row.name().equals(S))
+                    .forEach(row -> graph.add(row.epoch()));
+            StreamCut newHead = head(rig);
+            assertThat(StreamCuts.compare(graph, newHead, head))
+                    .as("head %s must not precede %s", newHead, head)
+                    .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
+            released.forEach((group, cut) ->
+                    assertThat(StreamCuts.compare(graph, cut, newHead)).isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER));
+            moved += newHead.equals(head) ? 0 : 1;
+            head = newHead;
+        }
+        return moved;
     }
 
     private static List<SegmentRange> current(StreamsHarness rig) {

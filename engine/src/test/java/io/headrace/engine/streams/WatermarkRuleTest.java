@@ -15,7 +15,6 @@ import io.headrace.engine.streams.epochs.StreamCuts;
 import io.headrace.engine.streams.epochs.Watermark;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -121,43 +120,51 @@ class WatermarkRuleTest {
     @Test
     @Seeded
     void preservesInvariantsForRandomWriters() {
-        IntSummaryStatistics watermarks = new IntSummaryStatistics();
-        Seeds seeds = Seeds.run(30, 300, seed -> {
-            Random random = new Random(seed);
-            RandomStreamHistory histories = new RandomStreamHistory(seed);
-            TreeMap<String, WriterRow> writers = new TreeMap<>();
-            SortedMap<String, Long> waits = new TreeMap<>();
-            Watermark last = null;
-            int emitted = 0;
-            for (int step = 0; step < 60; step++) {
-                for (int notes = random.nextInt(4); notes > 0; notes--) {
-                    String name = "w" + random.nextInt(4);
-                    WriterRow previous = writers.get(name);
-                    long time = step + random.nextInt(20) + (previous == null ? 0 : previous.timestamp());
-                    writers.put(name, new WriterRow(S, name, time, histories.writerPosition(), random.nextInt(5) > 0));
-                }
-                Outcome outcome =
-                        WatermarkRule.decide(histories.graph(), last, writers.values(), waits, seed % 3 * 2L, step);
-                waits = outcome.waiting();
-                outcome.inactive().forEach(w -> writers.remove(w.writer()));
-                Watermark next = outcome.next();
-                if (next == null) {
-                    continue;
-                }
-                emitted++;
-                assertThat(next.lower()).isLessThanOrEqualTo(next.upper());
-                for (WriterRow writer : writers.values()) {
-                    assertThat(writer.timestamp()).isBetween(next.lower(), next.upper());
-                }
-                if (last != null) {
-                    assertThat(next.lower()).isGreaterThan(last.lower());
-                    assertThat(StreamCuts.compare(histories.graph(), next.position(), last.position()))
-                            .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
-                }
-                last = next;
+        Seeds.run(30, 300, this::runRandomWriters);
+    }
+
+    @Test
+    void emitsWatermarksForRandomWriters() {
+        Seeds.runFixed(
+                300,
+                seed -> assertThat(runRandomWriters(seed)).as("seed %d", seed).isGreaterThan(3));
+    }
+
+    /** Returns the number of emitted watermarks. */
+    private int runRandomWriters(long seed) {
+        Random random = new Random(seed);
+        RandomStreamHistory histories = new RandomStreamHistory(seed);
+        TreeMap<String, WriterRow> writers = new TreeMap<>();
+        SortedMap<String, Long> waits = new TreeMap<>();
+        Watermark last = null;
+        int emitted = 0;
+        for (int step = 0; step < 60; step++) {
+            for (int notes = random.nextInt(4); notes > 0; notes--) {
+                String name = "w" + random.nextInt(4);
+                WriterRow previous = writers.get(name);
+                long time = step + random.nextInt(20) + (previous == null ? 0 : previous.timestamp());
+                writers.put(name, new WriterRow(S, name, time, histories.writerPosition(), random.nextInt(5) > 0));
             }
-            watermarks.accept(emitted);
-        });
-        seeds.assertCoverage(() -> assertThat(watermarks.getAverage()).isGreaterThan(4));
+            Outcome outcome =
+                    WatermarkRule.decide(histories.graph(), last, writers.values(), waits, seed % 3 * 2L, step);
+            waits = outcome.waiting();
+            outcome.inactive().forEach(w -> writers.remove(w.writer()));
+            Watermark next = outcome.next();
+            if (next == null) {
+                continue;
+            }
+            emitted++;
+            assertThat(next.lower()).isLessThanOrEqualTo(next.upper());
+            for (WriterRow writer : writers.values()) {
+                assertThat(writer.timestamp()).isBetween(next.lower(), next.upper());
+            }
+            if (last != null) {
+                assertThat(next.lower()).isGreaterThan(last.lower());
+                assertThat(StreamCuts.compare(histories.graph(), next.position(), last.position()))
+                        .isEqualTo(StreamCuts.Order.EQUAL_OR_AFTER);
+            }
+            last = next;
+        }
+        return emitted;
     }
 }
