@@ -44,7 +44,8 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
             throw new ProblemException(
                     412,
                     "cannot revoke tickets while older nodes can join the cluster; complete its"
-                            + " upgrade, or change the issuer's password to end all its tickets");
+                            + " upgrade and wait for format-upgrade-delay, or change the issuer's password"
+                            + " to end all its tickets");
         }
         if (!security.revocations.tryAcquire(caller, now)) {
             throw new ProblemException(
