@@ -25,7 +25,6 @@ final class SegmentReadHandler {
     private final DamageTable damage;
     private final ChunkFetcher chunks;
 
-    /** @param chunks the reader for long-term storage, or null if none is configured */
     SegmentReadHandler(
             ByteBufAllocator allocator, BindingRegistry connections, SegmentsState state, ChunkFetcher chunks) {
         this.reader = new PieceReader(allocator, state.inline(), chunks);

@@ -20,7 +20,7 @@ public final class RemovedSettings {
     /** Accepts empty variables, which templates set in place of an absent value. */
     static void checkEnvironment(Map<String, String> environment) {
         for (String name : REMEDIES.keySet()) {
-            String variable = Setting.variableOf(name);
+            String variable = Setting.variableFor(name);
             if (!environment.getOrDefault(variable, "").isBlank()) {
                 check(name, "environment variable " + variable);
             }

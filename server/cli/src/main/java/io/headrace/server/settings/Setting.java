@@ -57,10 +57,7 @@ public record Setting<T>(
 
     /** Returns the name of the corresponding environment variable. */
     public String variable() {
-        return variableOf(name);
-    }
 
-    static String variableOf(String name) {
         return variableFor(name);
     }
 
