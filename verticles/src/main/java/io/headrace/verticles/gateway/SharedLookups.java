@@ -20,8 +20,8 @@ import java.util.function.Function;
  * flight, however many callers there are. Confined to one event loop, except for {@link #isWatched}.
  */
 final class SharedLookups<K, V> {
-    /** Shorter than the time that a WebSocket has to authenticate, so that its peer is told to retry. */
-    static final int TIMEOUT_SECONDS = 5;
+    /** Outlasts a failover or a burst of load, as the request itself would, but ends before its response deadline. */
+    private static final int TIMEOUT_SECONDS = 20;
 
     /** Avoids a burst when a failover invalidates all keys. */
     static final int MAX_CONCURRENT_REFRESHES = 256;

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 /** Ends tickets whose streams or tables have been deleted. Confined to the event loop of one gateway instance. */
 final class TicketTargetMonitor implements PermissionWatcher.Monitor {
     private static final int TICKS_PER_LISTING = 2;
+    private static final int LISTING_TIMEOUT_SECONDS = 5;
 
     /** @param hasKeys false for a stream of values */
     record Description(String id, boolean hasKeys) {}
@@ -143,7 +144,7 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
             }
             isListing = true;
             onLoop(partitions.listDeletions(partition, next))
-                    .timeout(SharedLookups.TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .timeout(LISTING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .onComplete(listed -> {
                         isListing = false;
                         if (listed.succeeded()) {

@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.name.Slots;
 import io.headrace.codecs.record.KeySelection;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -15,18 +16,26 @@ import io.headrace.security.AuditTrail;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
 import io.headrace.security.Quota;
+import io.headrace.security.Ticket;
 import io.headrace.security.TicketGrant;
 import io.headrace.security.TicketHolder;
 import io.headrace.security.TicketSubject;
 import io.headrace.security.TicketTarget;
 import io.headrace.verticles.access.TestAccess;
+import io.headrace.verticles.gateway.data.DataApi;
 import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.WebSocket;
+import io.vertx.core.http.WebSocketClient;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
 import io.vertx.junit5.VertxExtension;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,14 +43,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +78,7 @@ final class PermissionWatcherTest {
     private long owner = 1;
     private boolean isAvailable = true;
     private boolean isUpgraded = true;
+    private CompletableFuture<?> storeDelay = CompletableFuture.completedFuture(ID);
     private int tests;
     private int lookups;
     private int listings;
@@ -78,8 +91,8 @@ final class PermissionWatcherTest {
         public CompletionStage<Long> get(UUID key) {
             lookups++;
             return isAvailable
-                    ? CompletableFuture.supplyAsync(
-                            () -> entries.getOrDefault(key, 0L), task -> loop.runOnContext(nothing -> task.run()))
+                    ? storeDelay.thenApplyAsync(
+                            done -> entries.getOrDefault(key, 0L), task -> loop.runOnContext(nothing -> task.run()))
                     : UNAVAILABLE.get(key);
         }
 
@@ -221,6 +234,49 @@ final class PermissionWatcherTest {
     }
 
     @Test
+    @Tag("long")
+    void completesSlowLoginAfterSocketsAuthenticationTimeout(Vertx vertx) throws Exception {
+        storeDelay = new CompletableFuture<>();
+        HttpServer server = vertx.createHttpServer();
+        try (HeadraceClient client = HeadraceClient.connect(URI.create("tcp://127.0.0.1:1"))) {
+            await(() -> {
+                ApiRouter router = new ApiRouter(Router.router(vertx), vertx, security);
+                router.auth().enableTickets(targets);
+                DataApi.mount(router, vertx, client, DataOptions.DEFAULT);
+                return server.requestHandler(router).listen(0, "127.0.0.1");
+            });
+            WebSocketClient sockets = vertx.createWebSocketClient();
+            revoke(1);
+            BlockingQueue<String> valid = logIn(sockets, server, ticket(0));
+            BlockingQueue<String> revoked = logIn(sockets, server, ticket(1));
+            BlockingQueue<String> invalid = logIn(sockets, server, Ticket.PREFIX);
+            assertThat(invalid.take()).contains("401");
+            String timeout = invalid.take();
+            assertThat(timeout).startsWith("closed");
+
+            storeDelay.complete(null);
+
+            assertThat(valid.take()).contains("\"authenticated\"");
+            assertThat(revoked.take()).contains("401");
+            assertThat(revoked.take()).isEqualTo(timeout);
+            sockets.close().await();
+        }
+    }
+
+    /** Returns the server's messages, followed by its close code. */
+    private static BlockingQueue<String> logIn(WebSocketClient sockets, HttpServer server, String ticket) {
+        BlockingQueue<String> received = new LinkedBlockingQueue<>();
+        WebSocket socket =
+                sockets.connect(server.actualPort(), "127.0.0.1", "/v1/socket").await();
+        socket.textMessageHandler(received::add)
+                .closeHandler(nothing -> received.add("closed with " + socket.closeStatusCode()))
+                .writeTextMessage(JsonObject.of("op", "authenticate", "id", "a", "token", ticket)
+                        .encode())
+                .await();
+        return received;
+    }
+
+    @Test
     void refusesRevocationThatOlderNodesWouldIgnore() {
         assertThatThrownBy(() -> await(() -> logouts.revoke(site, holder(0).ticketSubject(), 0, FeatureLevel.V0_4)))
                 .hasMessageContaining("complete its upgrade");
@@ -254,16 +310,21 @@ final class PermissionWatcherTest {
                 : new StreamReply.Table(StreamReply.TableStatus.SUCCESS, null, new StreamReply.Identity(ID, 0));
     }
 
-    /** Returns a holder that expires after {@code number + 1} hours. */
-    private TicketHolder holder(int number) {
+    /** Returns a ticket that expires after {@code number + 1} hours. */
+    private String ticket(int number) {
         TicketGrant grant =
                 new TicketGrant(new TicketTarget(true, "s", "" + number, ID.toString()), KeySelection.ALL, true, false);
         long end = access.control.clock().millis() + TimeUnit.HOURS.toMillis(number + 1L);
-        String ticket = access.control
+        return access.control
                 .issueTicket(site, "" + number, Quota.UNLIMITED, 0, List.of(grant), end)
                 .text();
-        return (TicketHolder)
-                access.control.authenticateTicket(ticket).toCompletableFuture().join();
+    }
+
+    private TicketHolder holder(int number) {
+        return (TicketHolder) access.control
+                .authenticateTicket(ticket(number))
+                .toCompletableFuture()
+                .join();
     }
 
     private void connect(int number) {

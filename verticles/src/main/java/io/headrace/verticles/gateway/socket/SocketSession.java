@@ -174,6 +174,7 @@ public final class SocketSession implements SocketPeer {
     private long bytesInFlight;
     private long anonymousBytes;
     private long authenticationTimer = NO_TIMER;
+    private boolean isAuthenticationOverdue;
     private long heartbeatTimer = NO_TIMER;
     private int closingTicks;
 
@@ -217,8 +218,7 @@ public final class SocketSession implements SocketPeer {
     public void start(long heartbeatMillis) {
         access.watch(this::terminate);
         if (!access.isAuthenticated()) {
-            authenticationTimer =
-                    vertx.setTimer(AUTHENTICATION_TIMEOUT_MILLIS, id -> terminate(SocketCloseReason.UNAUTHENTICATED));
+            authenticationTimer = vertx.setTimer(AUTHENTICATION_TIMEOUT_MILLIS, id -> onAuthenticationTimeout());
         }
         if (heartbeatMillis > 0) {
             heartbeatTimer = vertx.setPeriodic(heartbeatMillis, id -> sendHeartbeat());
@@ -294,6 +294,14 @@ public final class SocketSession implements SocketPeer {
         }
     }
 
+    /** A peer whose credentials are being verified is waiting for the server, so that attempt may finish. */
+    private void onAuthenticationTimeout() {
+        isAuthenticationOverdue = true;
+        if (!waits.contains(WaitReason.AUTHENTICATION)) {
+            terminate(SocketCloseReason.UNAUTHENTICATED);
+        }
+    }
+
     /** Later messages wait, so that they are authorized with the new credentials. */
     private void authenticate(String id, String token) {
         Future<Principal> result = access.authenticate(vertx.getOrCreateContext(), channel, token);
@@ -309,6 +317,8 @@ public final class SocketSession implements SocketPeer {
                         && done.cause() instanceof ProblemException problem
                         && (problem.status() == 429 || problem.status() == 503)) {
                     terminate(SocketCloseReason.OVERLOADED);
+                } else if (!access.isAuthenticated() && isAuthenticationOverdue) {
+                    terminate(SocketCloseReason.UNAUTHENTICATED);
                 }
             }
         }));
