@@ -61,15 +61,13 @@ final class ClusterIT {
             run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
             run.inject(Fault.STOPPED_NODE, TestMember.node(1));
             run.inject(Fault.KILLED_BOOKIE, TestMember.bookie(0));
-            if (TestTier.current() == TestTier.SOAK) {
-                run.inject(Fault.EVICTED_NODE, TestMember.node(1));
-                run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
-                run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
-                run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
-                run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
-                run.inject(Fault.MUTE_NODE, TestMember.node(2));
-                run.inject(Fault.SLOW_NODE, TestMember.node(0));
-            }
+            run.inject(Fault.EVICTED_NODE, TestMember.node(1));
+            run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
+            run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
+            run.inject(Fault.NODE_WITHOUT_OTHERS, TestMember.node(1));
+            run.inject(Fault.NODE_DEAF_TO_ZOOKEEPER, TestMember.node(1));
+            run.inject(Fault.MUTE_NODE, TestMember.node(2));
+            run.inject(Fault.SLOW_NODE, TestMember.node(0));
             run.restartAllNodes();
 
             assertThat(cluster.command("drain", "node-0")).contains("draining node-0");

@@ -132,6 +132,13 @@ final class ClusterTraffic implements AutoCloseable {
                 .isFalse());
     }
 
+    /** Asserts that the reactive client has not paused for longer than the limit since {@link #resetStats()}. */
+    void assertPausesWithin(Duration limit, String fault) {
+        reactive.forEach(load -> assertThat(Duration.ofMillis(load.longestPauseMillis()))
+                .as("longest pause of %s during %s", load.name(), fault)
+                .isLessThanOrEqualTo(limit));
+    }
+
     /** Returns each workload's longest pause since {@link #resetStats()}. */
     String pauses() {
         return workloads.stream()

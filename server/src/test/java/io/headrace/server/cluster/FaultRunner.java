@@ -2,12 +2,16 @@
 package io.headrace.server.cluster;
 
 import io.headrace.server.cluster.TestMember.Kind;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Injects faults one at a time into a cluster under load, and reports each outcome. */
 final class FaultRunner {
+    /** Far above the normal failover time. A longer pause means that a client or node waited for the wrong timeout. */
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(60);
+
     private final TestCluster cluster;
     private final ClusterTraffic traffic;
     private final Consumer<String> report;
@@ -38,6 +42,7 @@ final class FaultRunner {
             report.accept(formatRow(description, startNanos, e.toString()));
             throw e;
         }
+        traffic.assertPausesWithin(MAX_PAUSE, description);
         cluster.assertAllRunning();
     }
 
@@ -52,6 +57,7 @@ final class FaultRunner {
             traffic.awaitProgress();
         }
         report.accept(formatRow("rolling restart of all nodes", startNanos, traffic.pauses()));
+        traffic.assertPausesWithin(MAX_PAUSE, "the rolling restart");
         traffic.assertNothingFailedTwice();
     }
 
