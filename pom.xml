@@ -53,11 +53,16 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.source.skip>${maven.deploy.skip}</maven.source.skip>
     <maven.javadoc.skip>${maven.deploy.skip}</maven.javadoc.skip>
-    <!-- Number of concurrent test JVMs per module. -->
-    <test.jvms>2</test.jvms>
+    <!-- Concurrent test JVMs per module. A second one repays its warm-up only in the largest modules. -->
+    <test.jvms.default>1</test.jvms.default>
+    <test.jvms>${test.jvms.default}</test.jvms>
+    <!-- "headrace prepare" pays off only in the tiers that start hundreds of servers. -->
+    <test.prepare.skip>true</test.prepare.skip>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <!-- Without its intrinsics, a tenth of the password hash iterations takes about as long as in production. -->
-    <test.compilers>-XX:TieredStopAtLevel=1 -Dheadrace.test.hashIterations=60000</test.compilers>
+    <test.compilers>-XX:TieredStopAtLevel=1 -Dheadrace.test.hashIterations=60000 ${test.pages}</test.compilers>
+    <!-- Set by .ci/run. -->
+    <test.pages />
     <!-- Set by the "jdk24" profile. -->
     <test.access />
     <!-- The test tier and its JUnit tag expression; see docs/CONTRIBUTING.md. -->
@@ -523,15 +528,16 @@
   </dependencies>
 
   <profiles>
-    <!-- The format check and Error Prone, which take most of the compile time. -Dquick skips them. Error Prone skips tests. -->
+    <!-- mvn -Panalysis checks the format of all Java sources, and runs Error Prone on the main sources. -->
     <profile>
       <id>analysis</id>
-      <activation>
-        <property>
-          <name>!quick</name>
-        </property>
-      </activation>
+      <modules>
+        <module>server/month</module>
+      </modules>
       <build>
+        <defaultGoal>compile</defaultGoal>
+        <!-- Error Prone would skip the classes that another build has already compiled. -->
+        <directory>${project.basedir}/target/analysis</directory>
         <plugins>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
@@ -590,6 +596,7 @@
         <test.tier>LONG</test.tier>
         <!-- These tests spend more of their time waiting. -->
         <test.jvms>3</test.jvms>
+        <test.prepare.skip>${skipTests}</test.prepare.skip>
         <test.tags>(long &amp; !smoke &amp; !soak) | scaled</test.tags>
       </properties>
     </profile>
@@ -603,6 +610,7 @@
       </activation>
       <properties>
         <test.tags>!soak</test.tags>
+        <test.prepare.skip>true</test.prepare.skip>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
@@ -617,6 +625,7 @@
         <test.tier>SOAK</test.tier>
         <test.tags>soak | scaled</test.tags>
         <test.jvms>1</test.jvms>
+        <test.prepare.skip>${skipTests}</test.prepare.skip>
         <test.timeout>2d</test.timeout>
       </properties>
     </profile>
@@ -886,7 +895,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.6</version>
         <configuration>
-          <!-- Many tests spend time waiting, so run several JVMs in parallel. -->
           <forkCount>${test.jvms}</forkCount>
           <useModulePath>false</useModulePath>
           <groups>${test.tags}</groups>

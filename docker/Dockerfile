@@ -11,7 +11,7 @@ FROM --platform=$BUILDPLATFORM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /headrace
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -ntp -Dmaven.test.skip=true -Dquick \
+    mvn -B -ntp -Dmaven.test.skip=true \
     '-Drocksdb.libraries=*-linux64.so,*-linux-aarch64.so' '-Dzstd.libraries=linux/amd64/*,linux/aarch64/*' -pl server -am package
 
 FROM scratch AS distribution

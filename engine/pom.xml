@@ -11,6 +11,7 @@
   <name>Headrace Engine</name>
 
   <properties>
+    <test.jvms.default>2</test.jvms.default>
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- Simulations are single-threaded, so a concurrent collector only adds work. -->
     <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.compilers>

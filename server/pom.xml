@@ -11,6 +11,7 @@
   <name>Headrace Server</name>
 
   <properties>
+    <test.jvms.default>2</test.jvms.default>
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- The relocatable distribution: the launcher, conf/ and lib/. -->
     <distribution>${project.build.directory}/headrace</distribution>
@@ -284,14 +285,13 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The tests start several hundred servers. -->
             <id>faster-starts</id>
             <phase>pre-integration-test</phase>
             <goals>
               <goal>exec</goal>
             </goals>
             <configuration>
-              <skip>${skipTests}</skip>
+              <skip>${test.prepare.skip}</skip>
               <executable>${distribution}/headrace</executable>
               <arguments>
                 <argument>prepare</argument>
@@ -317,6 +317,20 @@
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+            <configuration>
+              <excludedGroups>exclusive</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- With the default timeouts, a cluster cannot share two cores with other clusters. -->
+            <id>exclusive</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${test.tags}) &amp; exclusive</groups>
+              <forkCount>1</forkCount>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -11,6 +11,7 @@
   <name>Headrace Verticles</name>
 
   <properties>
+    <test.jvms.default>2</test.jvms.default>
     <maven.deploy.skip>false</maven.deploy.skip>
   </properties>
 

@@ -210,6 +210,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>analysis</id>
+      <modules>
+        <module>spark-jobs</module>
+      </modules>
+    </profile>
     <!-- All connector ITs start real Flink or Spark, so none runs in the default tier and none needs the "long" tag. -->
     <profile>
       <id>long</id>

@@ -19,8 +19,8 @@
     <compat.heap>2g</compat.heap>
     <!-- To run only these tests: mvn verify -pl server/compatibility -am -DskipTests -Dcompat.skip=false -->
     <compat.skip>${skipTests}</compat.skip>
-    <!-- The default tier runs the core tests, which are tagged "cluster", on a standalone server. -->
-    <compat.tags>cluster</compat.tags>
+    <!-- Every test starts a server process, so none needs the "long" tag. -->
+    <compat.tags>smoke</compat.tags>
     <compat.cluster.skip>true</compat.cluster.skip>
   </properties>
 
@@ -146,8 +146,7 @@
     <profile>
       <id>long</id>
       <properties>
-        <!-- The complete report also needs the core tests: -Dcompat.tags='!soak' -->
-        <compat.tags>!soak &amp; !cluster</compat.tags>
+        <compat.tags>!soak &amp; !smoke</compat.tags>
         <compat.cluster.skip>${compat.skip}</compat.cluster.skip>
       </properties>
     </profile>

@@ -31,10 +31,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP admin API of the packaged server. Each test uses a separate scope. */
+@Tag("long")
 final class AdminApiIT {
     private static final String FIXED = """
             {"streamName": "a", "scalingPolicy": {"type": "FIXED_NUM_SEGMENTS", "minSegments": 2}}""";

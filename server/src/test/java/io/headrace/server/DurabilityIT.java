@@ -24,10 +24,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that acknowledged events survive {@code kill -9} in order, and that no spurious events appear. */
+@Tag("long")
 final class DurabilityIT {
     private static final StreamName STREAM = new StreamName("durability", "events");
     private static final int EVENTS = 200_000;

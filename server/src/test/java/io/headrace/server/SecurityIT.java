@@ -57,7 +57,6 @@ final class SecurityIT {
     }
 
     @Test
-    @Tag("smoke")
     void generatesCredentialsOnFirstStartAndEnforcesAccessControl() throws Exception {
         Path data = directory.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(directory, data, "--security", "on")) {

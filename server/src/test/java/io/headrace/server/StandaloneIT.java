@@ -42,7 +42,6 @@ final class StandaloneIT {
 
     /** Also restarts the server on the same data directory. */
     @Test
-    @Tag("smoke")
     void printsReadyLineServesRequestsAndExitsOnSigterm() throws Exception {
         Path data = temporary.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(temporary, data)) {

@@ -120,7 +120,7 @@ final class Client implements AutoCloseable {
 
     /** Returns the HTTP gateway URI. Requires a Headrace server started by the tests. */
     URI http() {
-        return ((HeadraceProcess) server).http();
+        return server.http();
     }
 
     ClientConfig config() {

@@ -34,7 +34,7 @@ class ClusterKillTest {
     @Test
     void failsOverWhenNodesAreKilled() throws Exception {
         assumeThat(Server.isHeadrace()).isTrue();
-        try (ClusterProcesses cluster = Server.startCluster("cluster");
+        try (ClusterProcesses cluster = Server.startCluster("cluster", 2);
                 Client client = new Client(cluster)) {
             client.createScope();
             client.createStream("a", 4);

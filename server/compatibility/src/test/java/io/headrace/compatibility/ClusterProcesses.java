@@ -6,8 +6,9 @@ import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 
-/** A small cluster with two nodes that can be killed individually. */
+/** A small cluster whose nodes can be killed individually. */
 final class ClusterProcesses implements Server {
     private static final ClusterSpec SPEC =
             ClusterSpec.defaults().withPartitions(4, 1).withQuorums("1/1/1").withoutHazelcast();
@@ -21,10 +22,10 @@ final class ClusterProcesses implements Server {
     }
 
     /** Starts the cluster and waits until it is ready. */
-    static ClusterProcesses start(String name, Path logs) {
+    static ClusterProcesses start(String name, int nodes, Path logs) {
         Path data = ServerDirectories.createTemporary(name);
         try {
-            return new ClusterProcesses(data, ProcessCluster.start(SPEC, 2, data, logs));
+            return new ClusterProcesses(data, ProcessCluster.start(SPEC, nodes, data, logs));
         } catch (RuntimeException e) {
             ServerDirectories.remove(data);
             throw e;
@@ -34,6 +35,11 @@ final class ClusterProcesses implements Server {
     @Override
     public URI controller() {
         return cluster.controller();
+    }
+
+    @Override
+    public URI http() {
+        return URI.create("http://" + cluster.nodes().get(0).awaitReady().http());
     }
 
     @Override
@@ -58,7 +64,7 @@ final class ClusterProcesses implements Server {
 
     @Override
     public void restart() {
-        cluster.restart(0, 1);
+        cluster.restart(IntStream.range(0, cluster.nodes().size()).toArray());
     }
 
     @Override

@@ -51,7 +51,8 @@ final class HeadraceProcess implements Server {
     }
 
     /** Returns the HTTP gateway URI. */
-    URI http() {
+    @Override
+    public URI http() {
         return URI.create(
                 isSecured()
                         ? "https://127.0.0.1:" + server.httpPort()

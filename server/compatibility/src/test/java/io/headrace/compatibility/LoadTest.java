@@ -35,7 +35,7 @@ class LoadTest {
     @Case({"ORD-01", "WR-12", "HVY-01"})
     void preservesKeyOrderAtHighVolume(Client client) throws Exception {
         int keys = 1_000;
-        int events = TestTier.size(100_000, 1_000_000);
+        int events = TestTier.size(30_000, 1_000_000);
         client.createStream("a", 8);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -158,7 +158,7 @@ class LoadTest {
                 }
                 writer.flush();
             });
-            for (int kill = 0; kill < 5; kill++) {
+            for (int kill = 0; kill < TestTier.size(2, 5); kill++) {
                 writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(4_000, 20_000), writing);
                 server.kill();
                 server.restart();

@@ -20,14 +20,15 @@ import javax.tools.ToolProvider;
 final class PeerLauncher {
     private static final Path SOURCES = Path.of("src", "test", "peer");
     private static final Path CLASSES = Path.of("target", "peer-classes");
+    private static final Path LIBRARIES = ServerProcess.launcher().resolveSibling("lib");
     private static final String CLASS_PATH = compile();
 
     private PeerLauncher() {}
 
     /** Compiles the programs and returns their runtime class path. */
     private static String compile() {
-        List<String> libraries = list(ServerProcess.launcher().resolveSibling("lib"));
-        String classPath = CLASSES + File.pathSeparator + String.join(File.pathSeparator, libraries);
+        // The server's class data archive applies only if its jar comes first.
+        String classPath = LIBRARIES.resolve("headrace-server.jar") + File.pathSeparator + CLASSES;
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", classPath, "-d", CLASSES.toString()));
         arguments.addAll(list(SOURCES));
         int status = ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new));
@@ -52,6 +53,8 @@ final class PeerLauncher {
                 "-Xmx512m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+                "-XX:SharedArchiveFile=" + LIBRARIES.resolve("headrace-server.jsa"),
+                "-Xlog:cds=off",
                 "-cp",
                 CLASS_PATH,
                 program));

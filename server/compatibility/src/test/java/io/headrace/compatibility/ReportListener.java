@@ -21,8 +21,8 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Writes the conformance report at the end of a test run: to {@code target/REPORT.md} after the long tier with
- * {@code -Dcompat.tags=!soak}, otherwise to {@code target/REPORT-partial.md}. Standalone and cluster runs each replace
+ * Writes the conformance report at the end of a test run: to {@code target/REPORT.md} after the long tier,
+ * otherwise to {@code target/REPORT-partial.md}. Standalone and cluster runs each replace
  * their own section. A case passes only if all its tests pass.
  */
 public final class ReportListener implements TestExecutionListener {
@@ -78,7 +78,7 @@ public final class ReportListener implements TestExecutionListener {
             if (System.getProperty("test") != null
                     || !Server.isHeadrace()
                     || TestTier.current() != TestTier.LONG
-                    || !"!soak".equals(System.getProperty("compat.tags"))) {
+                    || System.getProperty("compat.tags") != null) {
                 Path partial = Path.of("target", "REPORT-partial.md");
                 Files.createDirectories(partial.toAbsolutePath().getParent());
                 Files.writeString(partial, render());

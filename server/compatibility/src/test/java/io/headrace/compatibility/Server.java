@@ -22,6 +22,11 @@ interface Server extends AutoCloseable {
     /** Returns the controller URI, {@code tcp://127.0.0.1:port}, which is stable across restarts. */
     URI controller();
 
+    /** Returns the URI of an HTTP gateway. */
+    default URI http() {
+        throw new UnsupportedOperationException("the HTTP address of " + controller() + " is unknown");
+    }
+
     boolean isAlive();
 
     /** Sends SIGKILL to the process and waits for it to exit. */
@@ -83,8 +88,8 @@ interface Server extends AutoCloseable {
     }
 
     /** Starts a cluster whose nodes can be killed individually. */
-    static ClusterProcesses startCluster(String name) {
-        return ClusterProcesses.start(name, logs());
+    static ClusterProcesses startCluster(String name, int nodes) {
+        return ClusterProcesses.start(name, nodes, logs());
     }
 
     /** Returns whether the server under test is a Headrace server or cluster started by the tests. */

@@ -2,14 +2,17 @@
 package io.headrace.server.cluster;
 
 import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
+import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
+import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,9 +24,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the configuration that users get: 272 partitions, 3/3/2 and Hazelcast, on HDFS. */
 @Tag("long")
+@Tag("exclusive")
 final class DefaultClusterIT {
     private static final int PARTITIONS = 272;
     private static final int SLOWDOWN = 80;
+    private static final StreamName TIERED = new StreamName("large", "events");
+
+    /** Enough for each node to own some. */
+    private static final int TIERED_SEGMENTS = 32;
+
+    /** Too large to be stored inline, unlike the slow traffic. */
+    private static final String PADDING = "x".repeat(64 << 10);
 
     /** Keeps the process logs if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -32,57 +43,68 @@ final class DefaultClusterIT {
     @Test
     void keepsAcknowledgedDataThroughFailover() throws Exception {
         try (SharedStorage hdfs = SharedStorage.start(SharedStorage.Type.HDFS, directory)) {
-            // On a busy machine, the default session would expire repeatedly.
-            ClusterSpec spec = ClusterSpec.defaults()
-                    .with("tier2", hdfs.address().toString())
-                    .with("session-timeout", "20s");
+
+            ClusterSpec spec =
+                    ClusterSpec.defaults().with("tier2", hdfs.address().toString());
             try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
                     HeadraceClient client = HeadraceClient.connect(
                             ClientOptions.of(controllers(cluster)).withDeadline(Duration.ofMinutes(5)));
                     ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), SLOWDOWN)) {
-                writeChunk(client);
-                failOver(cluster, hdfs, traffic);
+                List<URI> nodes = cluster.nodes().stream()
+                        .map(node -> URI.create("http://" + node.awaitReady().http()))
+                        .toList();
+                HealthProbe health = new HealthProbe(nodes);
+                List<String> tiered = writeLargeEvents(client);
+                health.awaitHazelcast(true);
+                eventually("HDFS holds chunks", () -> !hdfs.list("segments-*/*").isEmpty());
+                eventually("HDFS holds all segment data", health::isLogEmpty);
+                traffic.start();
+                traffic.awaitProgress();
+
+                int victim = countServing(health, nodes.get(0)) >= PARTITIONS / 2 ? 0 : 1;
+                URI survivor = nodes.get(1 - victim);
+                cluster.nodes().get(victim).kill();
+                eventually("the survivor serves all partitions", () -> countServing(health, survivor) == PARTITIONS);
+
+                traffic.awaitProgress();
                 traffic.check();
+                long storageReads = health.countStorageReads(survivor);
+                assertThat(readLargeEvents(client, tiered.size())).containsExactlyInAnyOrderElementsOf(tiered);
+                eventually("the survivor has read from HDFS", () -> health.countStorageReads(survivor) > storageReads);
             }
         }
     }
 
-    /** The traffic may be slow enough to be stored inline. */
-    private static void writeChunk(HeadraceClient client) {
-        StreamName stream = new StreamName("large", "events");
-        client.administration().createScope("large").ignoreElement().blockingAwait();
+    /** Returns the events without their padding. */
+    private static List<String> writeLargeEvents(HeadraceClient client) {
+        client.administration().createScope(TIERED.scope()).ignoreElement().blockingAwait();
         client.administration()
-                .createStream(stream, StreamConfiguration.fixed(1))
+                .createStream(TIERED, StreamConfiguration.fixed(TIERED_SEGMENTS))
                 .ignoreElement()
                 .blockingAwait();
-        client.writer(stream, Serializers.utf8())
-                .write("x".repeat(64 << 10))
-                .ignoreElement()
-                .blockingAwait();
+        var writer = client.writer(TIERED, Serializers.utf8());
+        return Flowable.range(0, TIERED_SEGMENTS)
+                .map(i -> "key-" + i)
+                .flatMapSingle(key -> writer.write(key, key + PADDING).map(written -> key))
+                .toList()
+                .blockingGet();
+    }
+
+    private static List<String> readLargeEvents(HeadraceClient client, int count) {
+        return client.reader(TIERED, Serializers.utf8())
+                .events()
+                .take(count)
+                .map(Event::value)
+                .doOnNext(value -> assertThat(value).endsWith(PADDING))
+                .map(value -> value.substring(0, value.length() - PADDING.length()))
+                .toList()
+                .blockingGet();
     }
 
     private static URI[] controllers(ProcessCluster cluster) {
         return cluster.nodes().stream()
                 .map(node -> URI.create("tcp://" + node.awaitReady().controller()))
                 .toArray(URI[]::new);
-    }
-
-    private static void failOver(ProcessCluster cluster, SharedStorage hdfs, ClusterTraffic traffic) throws Exception {
-        List<URI> nodes = cluster.nodes().stream()
-                .map(node -> URI.create("http://" + node.awaitReady().http()))
-                .toList();
-        HealthProbe health = new HealthProbe(nodes);
-        traffic.start();
-        traffic.awaitProgress();
-        health.awaitHazelcast(true);
-        eventually("HDFS holds chunks", () -> !hdfs.list("segments-*/*").isEmpty());
-        int victim = countServing(health, nodes.get(0)) >= PARTITIONS / 2 ? 0 : 1;
-
-        cluster.nodes().get(victim).kill();
-
-        eventually(
-                "the survivor serves all partitions", () -> countServing(health, nodes.get(1 - victim)) == PARTITIONS);
-        traffic.awaitProgress();
     }
 
     private static long countServing(HealthProbe health, URI node) throws Exception {

@@ -91,6 +91,15 @@ final class HealthProbe {
         return true;
     }
 
+    /** Returns how often a node has read segment data from long-term storage. */
+    long countStorageReads(URI node) throws IOException, InterruptedException {
+        return http.send(HttpRequest.newBuilder(node.resolve("/metrics")).build(), HttpResponse.BodyHandlers.ofLines())
+                .body()
+                .filter(line -> line.startsWith("headrace_storage_cache_misses"))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
     /** Returns the health report of a node. */
     JsonObject get(URI node) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(node.resolve("/health"))

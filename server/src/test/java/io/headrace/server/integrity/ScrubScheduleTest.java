@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ final class ScrubScheduleTest {
     }
 
     @Test
+    @Tag("long")
     void resumesWherePreviousOwnerStopped() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory);
                 BookKeeperLogStore logs = BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()))) {

@@ -23,9 +23,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 final class ClusterCommandsTest {
     private static final ClusterMetadata CLUSTER =
             new ClusterMetadata("c", Collections.nCopies(1024, 0), Collections.nCopies(1024, 0));

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.cluster.HdfsProcess;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An end-to-end test of a small cluster on real ZooKeeper, BookKeeper and HDFS. */
+@Tag("long")
 final class HdfsClusterTest {
     @TempDir
     Path directory;

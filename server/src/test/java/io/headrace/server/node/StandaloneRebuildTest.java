@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("long")
 final class StandaloneRebuildTest {
     @TempDir
     Path directory;
@@ -154,7 +155,6 @@ final class StandaloneRebuildTest {
     }
 
     @Test
-    @Tag("long")
     void losesNothingAfterCleanStopOnHdfs() throws Exception {
         try (HdfsProcess hdfs = new HdfsProcess(directory.resolve("hdfs"))) {
             hdfs.run(HdfsProcess.Command.AWAIT_READY);
@@ -167,7 +167,6 @@ final class StandaloneRebuildTest {
     }
 
     @Test
-    @Tag("long")
     void rejectsRunningServerAndRecoversTieredEventsAfterCrash() throws Exception {
         try (CountingS3Server s3 = new CountingS3Server()) {
             tier2 = s3.address();

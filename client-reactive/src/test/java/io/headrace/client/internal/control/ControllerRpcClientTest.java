@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ControllerRpcClientTest {
@@ -46,6 +47,7 @@ final class ControllerRpcClientTest {
 
     /** The call fails before its deadline, because the condition may persist until a user deletes resources. */
     @Test
+    @Tag("long")
     void reportsResourceExhaustionWithReason() {
         try (HeadraceClient client = HeadraceClient.connect(listen(ControllerRpcClientTest::reject))) {
             assertThatThrownBy(

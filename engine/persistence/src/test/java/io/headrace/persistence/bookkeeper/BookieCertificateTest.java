@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a bookie that requires client certificates. ZooKeeper runs without TLS, so that every client can discover the
  * bookie.
  */
+@Tag("long")
 final class BookieCertificateTest {
     private static final InetAddress HOST = InetAddress.getLoopbackAddress();
 

@@ -26,10 +26,12 @@ import org.apache.bookkeeper.client.RoundRobinDistributionSchedule;
 import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how open logs react to the state of real bookies. */
+@Tag("long")
 final class BookiePlacementTest {
     private final TestLog logs = new TestLog("test");
     private BookieCluster cluster;

@@ -43,10 +43,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that all but the most recent ledgers are deleted once a partition's data has moved to long-term storage. */
+@Tag("long")
 class TieredLogTest {
     private static final String SEGMENT = "scope/stream/0.#epoch.0";
     private static final UUID WRITER = new UUID(1, 2);

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -190,6 +191,7 @@ final class AdministrationTest extends ClientTest {
 
     /** Simulates a suspended process, which accepts connections but never responds. */
     @Test
+    @Tag("long")
     void failsOverWhenControllerIsUnresponsive() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             URI dead = URI.create("tcp://127.0.0.1:" + silent.getLocalPort());

@@ -13,6 +13,7 @@ import io.headrace.client.ReaderGroups;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.admin.ReaderGroupDescription;
+import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.List;
@@ -22,11 +23,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs a group of 500 members, with default options, on three replicas of its state. */
+/** Runs a group of hundreds of members, with default options, on three replicas of its state. */
 @Tag("long")
+@Tag("scaled")
 final class LargeGroupTest extends ClientTest {
-    private static final int MEMBERS = 500;
-    private static final int EVENTS = 5_000;
+    private static final int MEMBERS = TestTier.size(200, 500);
+    private static final int EVENTS = 10 * MEMBERS;
 
     @Test
     void givesEachMemberOneSegmentAndHandlesAllEvents() {

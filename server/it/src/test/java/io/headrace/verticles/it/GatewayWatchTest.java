@@ -31,6 +31,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -105,6 +106,7 @@ final class GatewayWatchTest extends GatewayTest {
     }
 
     @Test
+    @Tag("long")
     void servesOthersWhileWatcherDoesNotRead() throws Exception {
         try (TestWebSocketPeer stalled = new TestWebSocketPeer(false, TestWebSocketPeer.JSON).send(watch());
                 TestWebSocketPeer healthy = new TestWebSocketPeer().send(watch())) {

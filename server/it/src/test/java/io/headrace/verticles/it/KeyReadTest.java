@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,7 @@ final class KeyReadTest extends GatewayTest {
     }
 
     @Test
+    @Tag("long")
     void continuesSearchThatReachesScanLimit() throws Exception {
         createRecords(1);
         publish("ann", "1");

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests shared reads, compact positions and filters against a real server. */
@@ -25,6 +26,7 @@ final class SubscriptionTest extends GatewayTest {
     private static final int KEYS = 500;
 
     @Test
+    @Tag("long")
     void resumesOnEveryProtocolAtOneThousandSegmentsAfterRestart() throws Exception {
         createStream("a", 1_000);
         write(0, 1_000);

@@ -69,6 +69,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +115,7 @@ final class WholeEventsTest {
     /** The other user shares the connection, and its events lie between the random ones. */
     @ParameterizedTest
     @CsvSource({"sensor,RECORDS", "sensor,VALUES", "admin,RECORDS"})
+    @Tag("long")
     void keepsEventsOfOthersIntactUnderRandomAppends(String user, StreamFormat format) throws Exception {
         long seed = Long.getLong("headrace.seed", 1);
         Random random = new Random(seed);

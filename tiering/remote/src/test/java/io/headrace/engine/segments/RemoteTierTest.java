@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests flushing to and reading from S3 and HDFS, including outages. */
+@Tag("long")
 class RemoteTierTest {
     @TempDir
     Path directory;
@@ -38,7 +39,6 @@ class RemoteTierTest {
 
     /** Also runs the failure-free lifecycle first, because starting a cluster is slow. */
     @Test
-    @Tag("long")
     void survivesHdfsDataNodeLossAndNameNodeRestart() throws Exception {
         Path conf = MiniHdfs.writeConfiguration(Files.createDirectory(directory.resolve("conf")), 2);
         try (MiniHdfs cluster = MiniHdfs.start(directory.resolve("dfs"), 2);
@@ -50,7 +50,6 @@ class RemoteTierTest {
     }
 
     @Test
-    @Tag("long")
     void closesOpenChunksWhenTheirReservationsExhaustHdfsQuota() throws Exception {
         Path conf = MiniHdfs.writeConfiguration(Files.createDirectory(directory.resolve("conf")));
         TierLimits neverIdle = new TierLimits(256 << 10, 512 << 10, 1 << 20, 4, 64, 3_600_000, 8);

@@ -42,10 +42,12 @@ import org.gaul.s3proxy.blobstore.options.PutOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 
+@Tag("long")
 final class S3ChunkStorageTest extends ChunkStorageContract {
     private static final int PART = S3MultipartUpload.MIN_PART_BYTES;
 
