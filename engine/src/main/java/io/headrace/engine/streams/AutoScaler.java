@@ -117,7 +117,7 @@ final class AutoScaler {
     }
 
     private static boolean canScale(StreamData stream, StreamsContext c) {
-        return !stream.isBusy() && c.quota().allowsAutoScaling();
+        return !stream.isBusy() && c.quota().allowsAutoScaling(stream.name().scope());
     }
 
     private static ScalingVerdict verdict(

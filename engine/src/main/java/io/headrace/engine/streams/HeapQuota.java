@@ -5,7 +5,6 @@ import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
 import io.headrace.engine.streams.api.StreamsBudgets;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +14,9 @@ import org.slf4j.LoggerFactory;
  * node's partitions together. At 80% of the limit, new resources
  * are rejected; at the limit, existing resources cannot grow. Commands that free memory are always executed, and work
  * in progress is completed.
+ *
+ * <p>Each scope is charged in full for its own state, and in part for that of the others. A scope that has reached the limit therefore
+ * leaves room for the others, which can exceed the limit by an eighth.
  */
 final class HeapQuota {
     private static final Logger LOG = LoggerFactory.getLogger(HeapQuota.class);
@@ -22,7 +24,10 @@ final class HeapQuota {
     private static final double HISTORY_LIMIT = 0.7;
     private static final double AUTO_SCALING_LIMIT = 0.95;
 
-    private final LongSupplier stateBytes;
+    /** Below the creation limit, so that one full scope does not prevent creation in another. */
+    private static final double WEIGHT_OF_OTHER_SCOPES = 0.75;
+
+    private final ResidentUsage usage;
     private final int partition;
     private final NodeBudget budget;
     private final NodeBudget.Share stateShare;
@@ -31,8 +36,8 @@ final class HeapQuota {
     private final long growthLimit;
     private long nextWarning;
 
-    HeapQuota(LongSupplier stateBytes, int partition, StreamsBudgets budgets) {
-        this.stateBytes = stateBytes;
+    HeapQuota(ResidentUsage usage, int partition, StreamsBudgets budgets) {
+        this.usage = usage;
         this.partition = partition;
         this.budget = budgets.state();
         this.stateShare = budget.newShare();
@@ -43,7 +48,7 @@ final class HeapQuota {
 
     /** Makes this partition's usage visible to the node's other partitions. */
     void report(long outcomeBytes) {
-        stateShare.setUsed(stateBytes.getAsLong());
+        stateShare.setUsed(usage.bytes());
         outcomeShare.setUsed(outcomeBytes);
     }
 
@@ -53,13 +58,19 @@ final class HeapQuota {
     }
 
     private long usedBytes() {
-        stateShare.setUsed(stateBytes.getAsLong());
+        stateShare.setUsed(usage.bytes());
         return budget.used();
     }
 
+    private long chargedBytes(String scope) {
+        long total = usedBytes();
+        long own = usage.bytes(scope);
+        return total - growthLimit >= growthLimit / 8 ? total : own + (long) (WEIGHT_OF_OTHER_SCOPES * (total - own));
+    }
+
     /** Returns whether another scope, stream, reader group or table may be created. */
-    boolean allowsCreation() {
-        return usedBytes() < creationLimit;
+    boolean allowsCreation(String scope) {
+        return chargedBytes(scope) < creationLimit;
     }
 
     /** Returns whether streams may keep more truncated epochs than the minimum. These yield before creation is blocked. */
@@ -68,13 +79,13 @@ final class HeapQuota {
     }
 
     /** Returns whether streams may scale automatically. This stops early, so that it cannot block transactions. */
-    boolean allowsAutoScaling() {
-        return utilization() < AUTO_SCALING_LIMIT;
+    boolean allowsAutoScaling(String scope) {
+        return chargedBytes(scope) < AUTO_SCALING_LIMIT * growthLimit && usedBytes() - growthLimit < growthLimit / 16;
     }
 
     /** Returns whether existing streams, reader groups and tables may grow. */
-    boolean allowsGrowth() {
-        return usedBytes() < growthLimit;
+    boolean allowsGrowth(String scope) {
+        return chargedBytes(scope) < growthLimit;
     }
 
     /**
@@ -82,7 +93,7 @@ final class HeapQuota {
      * size is always allowed.
      */
     boolean allows(Row next, @Nullable Row previous) {
-        return allowsGrowth()
+        return allowsGrowth(Row.scopeOf(next))
                 || (previous != null && StateSizeEstimator.estimate(next) <= StateSizeEstimator.estimate(previous));
     }
 

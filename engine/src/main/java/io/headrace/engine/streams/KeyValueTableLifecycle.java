@@ -68,7 +68,7 @@ final class KeyValueTableLifecycle implements Workflow {
             }
             return;
         }
-        if (!c.quota().allowsCreation()) {
+        if (!c.quota().allowsCreation(command.scope())) {
             c.failQuotaExceeded(replyTo);
             return;
         }

@@ -265,7 +265,7 @@ final class MirroredStreamHandler implements Workflow {
             c.reply(replyTo, state(stream));
         } else if (stream.isSealed()) {
             throw new IllegalArgumentException("cannot add epoch " + step.epoch() + " to a sealed stream");
-        } else if (!c.quota().allowsGrowth()) {
+        } else if (!c.quota().allowsGrowth(stream.name().scope())) {
             c.failQuotaExceeded(replyTo);
         } else {
             Epoch next = MirroredEpochs.next(stream.current(), step);

@@ -151,7 +151,7 @@ final class PreparedTransactionManager {
         if (existing == null
                 && !stream.prepared.containsKey(requested.owner())
                 && isNumbered
-                && !c.quota().allowsGrowth()) {
+                && !c.quota().allowsGrowth(command.scope())) {
             // An owner with transactions was admitted when it prepared them.
             c.failQuotaExceeded(replyTo);
             return;

@@ -67,7 +67,7 @@ final class ReaderGroupLifecycle implements Workflow {
                 c.reply(replyTo, new ReaderGroupCreated(CreateReaderGroupStatus.FAILURE, null));
                 return;
             }
-            if (!c.quota().allowsCreation()) {
+            if (!c.quota().allowsCreation(command.scope())) {
                 c.failQuotaExceeded(replyTo);
                 return;
             }
@@ -113,7 +113,7 @@ final class ReaderGroupLifecycle implements Workflow {
                     "reader group " + name + " already exists with a different ID; delete it before mirroring");
         } else if (group != null && group.configuration().generation() >= requested.generation()) {
             c.reply(replyTo, created(group));
-        } else if (!c.quota().allowsCreation()) {
+        } else if (!c.quota().allowsCreation(command.scope())) {
             c.failQuotaExceeded(replyTo);
         } else {
             // The update workflow subscribes the group without touching its state stream.

@@ -38,6 +38,21 @@ sealed interface Row {
         return row instanceof OfStream part ? part.name() : null;
     }
 
+    /** A row or subject that belongs to a scope, but to none of its streams. */
+    interface InScope {
+        String scope();
+    }
+
+    /** Returns the scope that is charged for a row, or an empty string if the row belongs to the partition. */
+    static String scopeOf(Row row) {
+        StreamName stream = row instanceof SubscriberRow subscriber ? subscriber.name() : streamOf(row);
+        if (stream != null) {
+            return stream.scope();
+        }
+        Object target = row instanceof WorkRow work ? work.subject() : row;
+        return target instanceof InScope part ? part.scope() : "";
+    }
+
     /**
      * A scope.
      *
@@ -45,7 +60,7 @@ sealed interface Row {
      * @param removing whether a recursive deletion is in progress
      */
     @TypeId(1)
-    record ScopeRow(String scope, UUID id, long createdMillis, boolean removing) implements Row {}
+    record ScopeRow(String scope, UUID id, long createdMillis, boolean removing) implements Row, InScope {}
 
     /** A stream. Removing it removes all its rows except {@link RetiredRow} and {@link CompletedRow}. */
     @TypeId(2)
@@ -199,7 +214,7 @@ sealed interface Row {
 
     @TypeId(12)
     record GroupRow(String scope, String group, GroupState state, ReaderGroupConfiguration configuration)
-            implements Row {}
+            implements Row, InScope {}
 
     /** Reader group lifecycle states. Persisted by ordinal; do not reorder. */
     enum GroupState {
@@ -299,7 +314,7 @@ sealed interface Row {
 
     @TypeId(17)
     record TableRow(String scope, String table, TableState state, int firstNumber, TableConfiguration configuration)
-            implements Row {}
+            implements Row, InScope {}
 
     /** Table lifecycle states. Persisted by ordinal; do not reorder. */
     enum TableState {
@@ -350,7 +365,7 @@ sealed interface Row {
     record DeferredMarkRow(StreamName name) implements Row, OfStream {}
 
     @TypeId(30)
-    record ScopeConfigurationRow(String scope, ScopeConfiguration configuration) implements Row {}
+    record ScopeConfigurationRow(String scope, ScopeConfiguration configuration) implements Row, InScope {}
 
     /**
      * Subjects a stream to {@link EmptyStreamExpiry}.

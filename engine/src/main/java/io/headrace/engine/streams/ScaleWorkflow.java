@@ -71,7 +71,7 @@ final class ScaleWorkflow implements Workflow {
                             : rejected(ScaleStatus.FAILURE));
         } else if (stream.isBusy()) {
             c.enqueue(subject, command, replyTo);
-        } else if (!c.quota().allowsGrowth()) {
+        } else if (!c.quota().allowsGrowth(command.scope())) {
             c.failQuotaExceeded(replyTo);
         } else {
             Transition transition = begin(stream, command.sealedSegments(), ranges, c);

@@ -78,7 +78,7 @@ final class ScopeLifecycle implements Workflow {
             c.reply(replyTo, CreateScopeStatus.INVALID_SCOPE_NAME);
         } else if (c.state().scope(command.scope()) != null) {
             c.reply(replyTo, CreateScopeStatus.SCOPE_EXISTS);
-        } else if (!c.quota().allowsCreation()) {
+        } else if (!c.quota().allowsCreation(command.scope())) {
             c.failQuotaExceeded(replyTo);
         } else {
             c.put(new ScopeRow(command.scope(), randomId(c), c.now(), false));

@@ -27,6 +27,7 @@ final class StreamCache {
     private static final int WRITE_BYTES_PER_TURN = 256 << 10;
 
     private final StreamRows rows;
+    private final ResidentUsage usage;
     private final Map<StreamName, StreamEntry> entries = new HashMap<>();
     private final SortedMap<StreamName, StreamEntry> resident = new TreeMap<>();
 
@@ -34,7 +35,7 @@ final class StreamCache {
     private final Set<StreamEntry> idle = new LinkedHashSet<>();
 
     private final Set<StreamEntry> dirty = new LinkedHashSet<>();
-    private long residentBytes;
+
     private long idleBytes;
     private boolean isRestoring = true;
 
@@ -44,7 +45,8 @@ final class StreamCache {
     /** The entries to write before the current checkpoint. Excludes later changes, which could delay it indefinitely. */
     private int pendingWrites;
 
-    StreamCache(StreamRows rows) {
+    StreamCache(StreamRows rows, ResidentUsage usage) {
+        this.usage = usage;
         this.rows = rows;
     }
 
@@ -107,7 +109,7 @@ final class StreamCache {
         entry.isResident = isRestoring ? !entry.streams().isEmpty() : entry.mustBeResident();
         if (entry.isResident) {
             resident.put(entry.name, entry);
-            residentBytes += entry.chargedBytes;
+            usage.add(entry.name.scope(), entry.chargedBytes);
         } else {
             touch(entry);
             idleBytes += entry.chargedBytes;
@@ -117,7 +119,7 @@ final class StreamCache {
     private void unlink(StreamEntry entry) {
         if (entry.isResident) {
             resident.remove(entry.name);
-            residentBytes -= entry.chargedBytes;
+            usage.add(entry.name.scope(), -entry.chargedBytes);
         } else {
             idle.remove(entry);
             idleBytes -= entry.chargedBytes;
@@ -181,10 +183,6 @@ final class StreamCache {
         return resident.values().stream()
                 .flatMap(entry -> entry.streams().stream())
                 .toList();
-    }
-
-    long residentBytes() {
-        return residentBytes;
     }
 
     int size() {

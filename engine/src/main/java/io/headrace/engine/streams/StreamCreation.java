@@ -73,7 +73,7 @@ final class StreamCreation implements Workflow {
                     StreamReply.Code.RESOURCE_EXHAUSTED,
                     "cannot create stream " + name + ": " + shortage.get() + "; delete streams or enlarge the disk");
             return false;
-        } else if (!c.quota().allowsCreation()) {
+        } else if (!c.quota().allowsCreation(name.scope())) {
             // A stream is resident until its segments exist.
             c.failQuotaExceeded(replyTo);
             return false;

@@ -72,7 +72,7 @@ final class StreamUpdate implements Workflow {
     private static boolean isWithinQuota(StreamData stream, StreamConfiguration requested, StreamsContext c) {
         ConfigurationRow current = new ConfigurationRow(stream.name(), stream.configuration);
         return c.quota().allows(new ConfigurationRow(stream.name(), requested), current)
-                && (c.quota().allowsGrowth() || !needsResplit(stream, requested));
+                && (c.quota().allowsGrowth(stream.name().scope()) || !needsResplit(stream, requested));
     }
 
     private static boolean needsResplit(StreamData stream, StreamConfiguration requested) {

@@ -122,7 +122,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         this.options = options;
         this.workflows = new WorkflowRunner(segments, streams, self, options);
         this.waiters = WaiterRegistry.failing(options.waitMillis());
-        this.quota = new HeapQuota(state::residentBytes, options.partition(), budgets);
+        this.quota = new HeapQuota(state.usage, options.partition(), budgets);
         this.cacheShare = budgets.cache().newShare();
         this.checks = new CheckScheduler(options.retentionMillis());
         this.autoScaling = new AutoScaler(options.scaling());

@@ -37,10 +37,8 @@ final class StreamsState {
     final RecentDeletions deletions = new RecentDeletions();
     final LayeredState keyed = new LayeredState();
     final StreamRows streamRows = new StreamRows(keyed);
-    final StreamCache cache = new StreamCache(streamRows);
-
-    /** Estimated heap size of the rows that are not part of a stream. */
-    private final StateSizeEstimator size = new StateSizeEstimator();
+    final ResidentUsage usage = new ResidentUsage();
+    final StreamCache cache = new StreamCache(streamRows, usage);
 
     final RetiredSegmentNumbers retired = new RetiredSegmentNumbers();
     final RetiredSegmentNumbers retiredTables = new RetiredSegmentNumbers();
@@ -81,7 +79,7 @@ final class StreamsState {
 
     /** Returns the estimated heap usage of the state that cannot be evicted, in bytes. */
     long residentBytes() {
-        return size.bytes() + cache.residentBytes();
+        return usage.bytes();
     }
 
     /** Returns the subscriptions to a stream name, keyed by subscriber. The stream need not exist. */
@@ -148,7 +146,7 @@ final class StreamsState {
         });
         register(Row.ScopeConfigurationRow.class, r -> {
             ScopeData scope = requireScope(r.scope());
-            size.subtract(scope.configurationRow);
+            usage.subtract(scope.configurationRow);
             scope.configurationRow = r;
         });
         register(WorkRow.class, r -> setWork(r.subject(), r.work()), r -> setWork(r.subject(), null));
@@ -180,8 +178,8 @@ final class StreamsState {
     private <K, R extends Row> void registerMap(Class<R> type, Function<R, Map<K, R>> map, Function<R, K> key) {
         register(
                 type,
-                row -> size.subtract(map.apply(row).put(key.apply(row), row)),
-                row -> size.subtract(map.apply(row).remove(key.apply(row))));
+                row -> usage.subtract(map.apply(row).put(key.apply(row), row)),
+                row -> usage.subtract(map.apply(row).remove(key.apply(row))));
     }
 
     /** @throws NotInMemory before any change, if the row's stream must be loaded first */
@@ -199,7 +197,7 @@ final class StreamsState {
             deletions.add(new StreamName(table.scope(), table.table()));
         }
         if (!(row instanceof WorkRow)) {
-            size.add(row);
+            usage.add(row);
         }
         handlerOf(row).put.accept(row);
     }
@@ -250,7 +248,7 @@ final class StreamsState {
         if (existing == null) {
             scopes.put(row.scope(), new ScopeData(row));
         } else {
-            size.subtract(existing.row);
+            usage.subtract(existing.row);
             existing.row = row;
         }
     }
@@ -258,24 +256,24 @@ final class StreamsState {
     private void removeScope(ScopeRow row) {
         ScopeData scope = scopes.remove(row.scope());
         if (scope != null) {
-            forEachRow(scope, size::subtract);
+            forEachRow(scope, usage::subtract);
         }
     }
 
     private void putSubscriber(SubscriberRow row) {
-        size.subtract(
+        usage.subtract(
                 subscribers.computeIfAbsent(row.name(), name -> new TreeMap<>()).put(row.subscriber(), row));
     }
 
     private void removeSubscriber(SubscriberRow row) {
         subscribers.computeIfPresent(row.name(), (name, rows) -> {
-            size.subtract(rows.remove(row.subscriber()));
+            usage.subtract(rows.remove(row.subscriber()));
             return rows.isEmpty() ? null : rows;
         });
     }
 
     private void setWork(Subject subject, @Nullable Work work) {
-        acceptWork(subject, work(subject), size::subtract);
+        acceptWork(subject, work(subject), usage::subtract);
         if (subject instanceof Subject.OfGroup s) {
             requireScope(s.scope()).groupWork.compute(s.group(), (g, w) -> work);
         } else if (subject instanceof Subject.OfTable s) {
@@ -283,7 +281,7 @@ final class StreamsState {
         } else if (subject instanceof Subject.OfScope s) {
             requireScope(s.scope()).work = work;
         }
-        acceptWork(subject, work(subject), size::add);
+        acceptWork(subject, work(subject), usage::add);
     }
 
     /** Visits all rows except those of idle streams, in an order suitable for restoring them with {@link #put}. */

@@ -95,7 +95,7 @@ final class TransactionCoordinator implements Workflow {
                     Code.RESOURCE_EXHAUSTED,
                     "stream " + command.stream() + " has too many transactions (limit " + MAX_OPEN
                             + "); commit or abort some");
-        } else if (!c.quota().allowsGrowth()) {
+        } else if (!c.quota().allowsGrowth(command.scope())) {
             c.failQuotaExceeded(replyTo);
         } else {
             int epoch = stream.current().reference();

@@ -132,12 +132,12 @@ sealed interface Work {
         record OfTimeQuery(StreamName stream, long number) implements Subject {}
 
         @TypeId(2)
-        record OfGroup(String scope, String group) implements Subject {}
+        record OfGroup(String scope, String group) implements Subject, Row.InScope {}
 
         @TypeId(3)
-        record OfTable(String scope, String table) implements Subject {}
+        record OfTable(String scope, String table) implements Subject, Row.InScope {}
 
         @TypeId(4)
-        record OfScope(String scope) implements Subject {}
+        record OfScope(String scope) implements Subject, Row.InScope {}
     }
 }

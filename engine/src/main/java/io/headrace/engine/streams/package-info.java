@@ -79,7 +79,7 @@
  * either: transactions, scaling and larger configurations are rejected. State that grows without requests yields
  * earlier: truncated history at 70%, and auto-scaling at 95%. Requests that free memory are always accepted,
  * and work in progress is completed. Usage is updated as rows are added and removed, estimated at eight heap bytes per
- * serialized byte ({@code StateSizeEstimator}).
+ * serialized byte ({@code StateSizeEstimator}). Other scopes count only in part, so that one scope cannot block them.
  */
 @NullMarked
 package io.headrace.engine.streams;

@@ -103,16 +103,16 @@ class HeapQuotaTest {
 
     @Test
     void sharesQuotaWithOtherPartitionsUntilTheyClose() {
-        StateSizeEstimator size = new StateSizeEstimator();
+        ResidentUsage size = new ResidentUsage();
         size.add(new Row.ScopeRow("s", GROUP, 0, false));
-        StreamsBudgets budgets = StreamsBudgets.of(2 * size.bytes());
-        HeapQuota first = new HeapQuota(size::bytes, 0, budgets);
-        HeapQuota second = new HeapQuota(size::bytes, 1, budgets);
-        assertThat(first.allowsCreation()).isTrue();
+        StreamsBudgets budgets = StreamsBudgets.of(3 * size.bytes() / 2);
+        HeapQuota first = new HeapQuota(size, 0, budgets);
+        HeapQuota second = new HeapQuota(size, 1, budgets);
+        assertThat(first.allowsCreation("s")).isTrue();
         second.report(0);
-        assertThat(first.allowsGrowth()).isFalse();
+        assertThat(first.allowsGrowth("s")).isFalse();
         second.close();
-        assertThat(first.allowsCreation()).isTrue();
+        assertThat(first.allowsCreation("s")).isTrue();
     }
 
     @Test
@@ -120,12 +120,7 @@ class HeapQuotaTest {
         StreamsHarness rig = rig();
         assertThat(fillWithStreams(rig)).isBetween(5, 50);
         assertThat(rig.machine.heapUsage()).isBetween(0.8, 0.9);
-        assertRejected(
-                rig,
-                new StreamCommand.CreateScope("s2"),
-                createStream(stream(99), 1),
-                createGroup("g2"),
-                createTable("t2"));
+        assertRejected(rig, createStream(stream(99), 1), createGroup("g2"), createTable("t2"));
 
         assertThat(rig.execute(new StreamCommand.CreateScope("s"))).isEqualTo(CreateScopeStatus.SCOPE_EXISTS);
         assertThat(rig.execute(createStream(S, 1))).isEqualTo(CreateStreamStatus.STREAM_EXISTS);
@@ -168,6 +163,35 @@ class HeapQuotaTest {
                 .isEqualTo(TransactionStatus.SUCCESS);
         assertThat(rig.execute(update(stream(0), 1, "one"))).isEqualTo(UpdateStreamStatus.SUCCESS);
         assertThat(rig.execute(new StreamCommand.CheckStreamExists(S))).isEqualTo(new Exists(true));
+    }
+
+    @Test
+    void servesOtherScopeAfterOneHasExhaustedQuota() {
+        StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(400_000));
+        rig.execute(new StreamCommand.CreateScope("s"));
+        rig.execute(createStream(S, 1));
+        rig.execute(createGroup("g"));
+        fillWithTransactions(rig);
+        rig.crash();
+        assertRejected(rig, createTable("t"), new StreamCommand.CreateTransaction(S, 600_000));
+
+        StreamName other = new StreamName("other", "a");
+        assertThat(rig.execute(new StreamCommand.CreateScope("other"))).isEqualTo(CreateScopeStatus.SUCCESS);
+        assertThat(rig.execute(createStream(other, 1))).isEqualTo(CreateStreamStatus.SUCCESS);
+        int transactions = 0;
+        while (rig.execute(new StreamCommand.CreateTransaction(other, 600_000)) instanceof TransactionCreated) {
+            transactions++;
+        }
+
+        assertThat(transactions).isGreaterThan(10);
+        assertThat(rig.machine.heapUsage()).isBetween(1.125, 1.14);
+        assertRejected(rig, new StreamCommand.CreateScope("third"));
+
+        rig.execute(new StreamCommand.DeleteScopeRecursive("s"));
+        assertThat(rig.machine.state().usage.bytes("s")).isZero();
+        assertThat(rig.machine.state().usage.bytes("other")
+                        + rig.machine.state().usage.bytes("_system"))
+                .isEqualTo(rig.machine.state().residentBytes());
     }
 
     @Test
