@@ -120,6 +120,11 @@ public final class NumberedWriter<T> {
                         serialized -> writer.writeBatch(sequence, serialized));
     }
 
+    /** Returns the number of segments that events were last routed to, or 0 before the first. Each takes some memory. */
+    public int segmentCount() {
+        return writer.segmentCount();
+    }
+
     /**
      * Closes the writer. Completes when all previous events are durable and the stream has recorded the last sequence
      * number. Fails if the writer has already failed.

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
@@ -205,20 +206,23 @@ final class BridgeApi {
 
     private Future<JsonObject> appendNumbered(
             ProducerRegistry.Name producer, long first, List<StreamRecord<byte[]>> events) {
-        return producers.publishRequest(producer, creator, first, events).map(written -> {
-            List<JsonObject> results = new ArrayList<>();
-            for (WriteResult event : written) {
-                JsonObject result = JsonObject.of("sequence", first + results.size());
-                results.add(event.isDuplicate() ? result.put("duplicate", true) : result);
-            }
-            return published(results);
-        });
+        return producers
+                .publishRequest(producer, ConnectionOwner.NODE, creator, first, events)
+                .map(written -> {
+                    List<JsonObject> results = new ArrayList<>();
+                    for (WriteResult event : written) {
+                        JsonObject result = JsonObject.of("sequence", first + results.size());
+                        results.add(event.isDuplicate() ? result.put("duplicate", true) : result);
+                    }
+                    return published(results);
+                });
     }
 
     private Future<JsonObject> lastSequence(JsonBody body) {
         PeerMessage request = PeerMessage.of(body.allowOnly(Set.of("stream", "producer")));
         return producers
-                .lastSequenceForRequest(new ProducerRegistry.Name(request.stream(), request.producer()), creator)
+                .lastSequenceForRequest(
+                        new ProducerRegistry.Name(request.stream(), request.producer()), ConnectionOwner.NODE, creator)
                 .map(last -> JsonObject.of("op", "producer", "last", last));
     }
 

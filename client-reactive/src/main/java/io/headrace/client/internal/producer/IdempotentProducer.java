@@ -117,6 +117,11 @@ public final class IdempotentProducer {
                 events.acknowledged());
     }
 
+    /** See {@link NumberedWriter#segmentCount}. Thread-safe. */
+    public int segmentCount() {
+        return sender.segmentCount();
+    }
+
     /** Writes an event. Completes once it is durable. */
     public Future<WriteResult> write(long sequence, StreamRecord<byte[]> record) {
         return submit(sequence, List.of(record), false).map(results -> results.get(0));

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Fences a producer's previous writers and recovers its last stored sequence number. Confined to the event loop. */
@@ -111,7 +112,10 @@ final class ProducerFencer {
     private Future<List<Long>> bind(List<Long> segments) {
         List<Binding> added = segments.stream().map(Binding::new).toList();
         bindings.addAll(added);
-        return Future.all(added.stream().map(Binding::bind).toList()).map(all -> all.<Long>list());
+        return Future.all(added.stream().map(Binding::bind).toList()).map(all -> {
+            bindings.removeAll(Set.copyOf(added));
+            return all.<Long>list();
+        });
     }
 
     private Future<RecoveredSequence> bindAll(List<StreamSegment> segments) {

@@ -64,6 +64,9 @@ final class ProducerSender implements SegmentWriter.Owner {
     /** The segments in {@link #routes} that turned out to be sealed. */
     private final Set<Long> sealed = new HashSet<>();
 
+    /** The size of the latest routes, for other threads. */
+    private volatile int segmentCount;
+
     /** Whether a batch has spanned segments. */
     private boolean wantsParallel;
 
@@ -85,6 +88,10 @@ final class ProducerSender implements SegmentWriter.Owner {
         this.events = events;
         this.window = new SendWindow<>(events);
         this.failureHandler = failureHandler;
+    }
+
+    int segmentCount() {
+        return segmentCount;
     }
 
     /** Acknowledges and sends as many events as currently possible. */
@@ -217,6 +224,7 @@ final class ProducerSender implements SegmentWriter.Owner {
             return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> {
                 disconnect();
                 routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
+                segmentCount = segments.size();
                 sealed.clear();
                 window.rewind();
             });

@@ -12,6 +12,9 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.WriteResult;
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
 import io.headrace.server.TestServer;
 import io.vertx.core.Context;
@@ -25,8 +28,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class ProducerRegistryTest {
     private static final int IDLE_TICKS = 10;
+    private static final BudgetOwner ANN = new BudgetOwner("site", "ann");
+    private static final BudgetOwner BOB = new BudgetOwner("site", "bob");
     private static final ProducerRegistry.Name NAME = new ProducerRegistry.Name(new StreamName("s", "a"), "p");
 
     @TempDir
@@ -97,7 +104,8 @@ final class ProducerRegistryTest {
 
     private List<Boolean> request(ProducerRegistry registry, int first, int count) throws Exception {
         return callOnContext(() -> registry.publishRequest(
-                        NAME, StreamCreator.NEVER, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1})))
+                        NAME, ANN, StreamCreator.NEVER, first, Collections.nCopies(count, StreamRecord.of(new byte[] {1
+                        })))
                 .map(results ->
                         results.stream().map(result -> !result.isDuplicate()).toList()));
     }
@@ -186,7 +194,7 @@ final class ProducerRegistryTest {
 
     @Test
     void notifiesOwnerOfTakeoverAfterEviction() throws Exception {
-        ProducerRegistry small = new ProducerRegistry(client, context, 1 << 20, 1);
+        ProducerRegistry small = new ProducerRegistry(client, context, 1 << 20, new ByteBudget(1 << 20), 1);
         AtomicBoolean isTakenOver = new AtomicBoolean();
         publish(small, name -> isTakenOver.set(true), 1);
         callOnContext(() -> small.lastSequence(new ProducerRegistry.Name(NAME.stream(), "other"), name -> {}));
@@ -194,5 +202,63 @@ final class ProducerRegistryTest {
         publish(small, name -> {}, 2);
 
         assertThat(isTakenOver).isTrue();
+    }
+
+    @Test
+    void keepsFewerIdleWritersForStreamWithMoreSegments() throws Exception {
+        StreamName wide = new StreamName("s", "wide");
+        client.administration()
+                .createStream(wide, StreamConfiguration.fixed(40))
+                .ignoreElement()
+                .blockingAwait();
+        ProducerRegistry small = new ProducerRegistry(client, context, 1 << 20, new ByteBudget(1 << 20), 100_000);
+
+        for (StreamName stream : List.of(NAME.stream(), wide)) {
+            callOnContext(() -> Future.all(IntStream.range(0, 8)
+                    .mapToObj(i -> send(small, ANN, new ProducerRegistry.Name(stream, "p" + i), 1))
+                    .toList()));
+            assertThat(callOnContext(() -> Future.succeededFuture(small.countWriters())))
+                    .isEqualTo(stream.equals(wide) ? 2 : 8);
+        }
+    }
+
+    @Test
+    void delaysOnlyClientThatHasUsedItsShareAndKeepsItsOrder() throws Exception {
+        ByteBudget budget = new ByteBudget(4 << 20);
+        ProducerRegistry shared = new ProducerRegistry(client, context, 1 << 20, budget, 1 << 20);
+        budget.shareOf(ANN).reserve(2 << 20);
+        List<Future<List<WriteResult>>> delayed = callOnContext(() -> Future.succeededFuture(IntStream.rangeClosed(1, 5)
+                .mapToObj(sequence -> send(shared, ANN, NAME, sequence))
+                .toList()));
+
+        callOnContext(() -> send(shared, BOB, new ProducerRegistry.Name(NAME.stream(), "other"), 1));
+        assertThat(delayed).noneMatch(Future::isComplete);
+
+        callOnContext(() -> {
+            budget.shareOf(ANN).release(2 << 20);
+            return Future.all(delayed);
+        });
+        assertThat(delayed).noneMatch(written -> written.result().get(0).isDuplicate());
+        assertThat(budget.inFlight()).isZero();
+    }
+
+    @Test
+    @Tag("long")
+    void storesNothingIfShareStaysFull() throws Exception {
+        ByteBudget budget = new ByteBudget(4 << 20);
+        ProducerRegistry shared = new ProducerRegistry(client, context, 1 << 20, budget, 1 << 20);
+        assertThat(request(shared, 1, 1)).containsExactly(true);
+        budget.shareOf(ANN).reserve(2 << 20);
+
+        assertThatThrownBy(() -> request(shared, 2, 1)).hasMessageContaining("site/ann has used its share");
+
+        budget.shareOf(ANN).release(2 << 20);
+        assertThat(request(shared, 2, 1)).containsExactly(true);
+    }
+
+    private static Future<List<WriteResult>> send(
+            ProducerRegistry registry, BudgetOwner caller, ProducerRegistry.Name name, int sequence) {
+        return registry.publishRequest(
+                name, caller, StreamCreator.NEVER, sequence, List.of(StreamRecord.of(new byte[] {1})));
     }
 }

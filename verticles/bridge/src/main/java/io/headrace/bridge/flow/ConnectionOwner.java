@@ -13,14 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records whom a connection currently serves. A proxy sends the requests of many users over one connection, so a
- * reservation must keep the share that it was taken from. Must be called on the connection's event loop.
+ * reservation must keep the share that it was taken from. Except for {@link #of}, must be called on the connection's
+ * event loop.
  */
 public final class ConnectionOwner {
 
     private static final AttributeKey<BudgetOwner> OWNER = AttributeKey.valueOf(ConnectionOwner.class, "owner");
 
     /** The owner of work without a connection: that of event bus peers, and that which several peers share. */
-    private static final BudgetOwner NODE = BudgetOwner.ofAccount("node");
+    public static final BudgetOwner NODE = BudgetOwner.ofAccount("node");
 
     private ConnectionOwner() {}
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.publish;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
@@ -13,18 +14,21 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -32,13 +36,16 @@ import org.jspecify.annotations.Nullable;
  * Tracks the owner and writer of each producer. The connection that most recently started publishing for a producer
  * owns it until that connection closes. Idle writers can be closed because the stream itself records the stored
  * sequence numbers. Confined to one event loop; see {@link ProducerDispatcher}.
+ *
+ * <p>A writer's size depends on its stream's segments. While it has calls in flight, it counts against the share of the client
+ * that made the first of them. Idle writers form a cache, in which the least recently used ones are closed.
  */
 public final class ProducerRegistry {
-    /** Above this limit, the least recently used producer is evicted. Its sequence number is reloaded on next use. */
-    private static final int MAX_OPEN = 10_000;
-
     /** Number of {@link #tick} calls before an idle writer is closed. */
     private static final int IDLE_TICKS = 3;
+
+    /** The approximate heap size that a numbered writer and its state add to those of a plain writer. */
+    private static final int PRODUCER_BYTES = 2_000;
 
     /** Owns the producers of HTTP and event bus requests, which have nothing to stop when they are taken over. */
     private static final Owner REQUESTS = new RequestOwner();
@@ -65,10 +72,15 @@ public final class ProducerRegistry {
         default StreamCreator creator() {
             return StreamCreator.NEVER;
         }
+
+        /** Returns the client that is charged for this connection's writers. Called on the registry's event loop. */
+        default BudgetOwner budgetOwner() {
+            return ConnectionOwner.NODE;
+        }
     }
 
     private static final class ProducerState {
-        /** Null while the producer is idle. */
+        /** Null after the writer has been closed. */
         @Nullable
         NumberedWriter<byte[]> writer;
 
@@ -85,8 +97,25 @@ public final class ProducerRegistry {
         /** The first writer that confirmed the owner's place in the sequence, or 0 if none has. */
         long confirmedBy;
 
+        /** Null unless calls are in flight. */
+        @Nullable
+        WriterReservation reservation;
+
+        /** The estimated size of the latest writer that has sent an event, or 0 if none has. */
+        long writerBytes;
+
+        /** The charge to the cache while the writer is idle. */
+        long cachedBytes;
+
         int inFlight;
         int idleTicks;
+
+        /** Opening a writer takes several controller calls, and its size may be unknown. */
+        long activeBytes() {
+            return writer != null && writer.segmentCount() > 0 && writerBytes > 0
+                    ? writerBytes
+                    : Math.max(writerBytes, GatewayPublisher.SLOW_WRITE_BYTES);
+        }
 
         void confirm() {
             if (confirmedBy == 0) {
@@ -100,8 +129,13 @@ public final class ProducerRegistry {
         }
 
         void closeWriter() {
-            if (writer != null) {
-                var unused = writer.close().onErrorComplete().subscribe();
+            NumberedWriter<byte[]> closing = writer;
+            if (closing != null) {
+                // Calls that wait for memory come first.
+                Future<Void> started = reservation == null ? Future.succeededFuture() : reservation.granted();
+                started.onComplete(done -> {
+                    var unused = closing.close().onErrorComplete().subscribe();
+                });
                 writer = null;
             }
         }
@@ -111,23 +145,32 @@ public final class ProducerRegistry {
     private final Context context;
     private final WriterOptions options;
 
-    /** Least recently used first. */
-    private final Map<Name, ProducerState> open = new LinkedHashMap<>(16, 0.75f, true);
-
     /**
-     * Evicted producers that a connection still owns, without their writers. Forgetting the owner would hide a takeover, and its
-     * next events would be discarded as duplicates. Bounded by the limit on producers per connection.
+     * The producers that are active, idle or owned by a connection. Forgetting an owner would hide a takeover, and its next events would
+     * be discarded as duplicates. Connections are charged for their claims.
      */
-    private final Map<Name, ProducerState> evicted = new HashMap<>();
+    private final Map<Name, ProducerState> producers = new HashMap<>();
 
-    private final int maxOpen;
+    /** The producers that have no calls in flight and have not been evicted since, least recently used first. */
+    private final Map<Name, ProducerState> idle = new LinkedHashMap<>();
+
+    private final ByteBudget activeBudget;
+    private final long maxIdleBytes;
+    private long idleBytes;
 
     public ProducerRegistry(HeadraceClient client, Context context, long maxBytesInFlight) {
-        this(client, context, maxBytesInFlight, MAX_OPEN);
+        this(
+                client,
+                context,
+                maxBytesInFlight,
+                new ByteBudget(Runtime.getRuntime().maxMemory() / 16),
+                Runtime.getRuntime().maxMemory() / 8);
     }
 
-    ProducerRegistry(HeadraceClient client, Context context, long maxBytesInFlight, int maxOpen) {
-        this.maxOpen = maxOpen;
+    ProducerRegistry(
+            HeadraceClient client, Context context, long maxBytesInFlight, ByteBudget activeBudget, long maxIdleBytes) {
+        this.activeBudget = activeBudget;
+        this.maxIdleBytes = maxIdleBytes;
         this.client = client;
         this.context = context;
         this.options = WriterOptions.defaults().withMaxBytesInFlight(2 * maxBytesInFlight);
@@ -136,20 +179,21 @@ public final class ProducerRegistry {
     /** Assigns a producer to {@code owner} and returns its last stored sequence number. */
     public Future<Long> lastSequence(Name name, Owner owner) {
         ProducerState state = acquire(name, owner);
-        return withWriter(name, state, owner.creator(), NumberedWriter::last).map(last -> {
-            if (state.owner == owner) {
-                state.last = Math.max(state.last, last);
-                state.confirm();
-            }
-            return last;
-        });
+        return withWriter(name, state, owner.budgetOwner(), owner.creator(), NumberedWriter::last)
+                .map(last -> {
+                    if (state.owner == owner) {
+                        state.last = Math.max(state.last, last);
+                        state.confirm();
+                    }
+                    return last;
+                });
     }
 
     /** Like {@link #lastSequence}, without a connection. Uses a new writer, because a shared one may be outdated. */
-    public Future<Long> lastSequenceForRequest(Name name, StreamCreator creator) {
+    public Future<Long> lastSequenceForRequest(Name name, BudgetOwner caller, StreamCreator creator) {
         ProducerState state = acquire(name, REQUESTS);
         state.closeWriter();
-        return withWriter(name, state, creator, NumberedWriter::last);
+        return withWriter(name, state, caller, creator, NumberedWriter::last);
     }
 
     /** Publishes an event. Completes once it is durable. */
@@ -174,7 +218,7 @@ public final class ProducerRegistry {
         ProducerState state = acquire(name, owner);
         long submitted = state.last;
         state.last = Math.max(submitted, first + count - 1);
-        Future<List<WriteResult>> written = withWriter(name, state, owner.creator(), operation);
+        Future<List<WriteResult>> written = withWriter(name, state, owner.budgetOwner(), owner.creator(), operation);
         boolean isReopened = state.confirmedBy != 0 && state.confirmedBy != state.writers;
         return written.compose(results -> {
             List<Boolean> areDuplicates =
@@ -197,12 +241,12 @@ public final class ProducerRegistry {
      * the event bus bridge or another node has handled a request in between, in which case the batch is repeated with a new one.
      */
     public Future<List<WriteResult>> publishRequest(
-            Name name, StreamCreator creator, long first, List<StreamRecord<byte[]>> events) {
+            Name name, BudgetOwner caller, StreamCreator creator, long first, List<StreamRecord<byte[]>> events) {
         ProducerState state = acquire(name, REQUESTS);
         NumberedWriter<byte[]> reused = state.writer;
         Function<NumberedWriter<byte[]>, Single<List<WriteResult>>> operation =
                 writer -> writer.writeBatch(first, events);
-        return withWriter(name, state, creator, operation)
+        return withWriter(name, state, caller, creator, operation)
                 .recover(cause -> {
                     boolean mayBeOutdated = cause instanceof OutOfSequenceException
                             || cause instanceof ConflictException
@@ -213,7 +257,7 @@ public final class ProducerRegistry {
                     if (state.writer == reused) {
                         state.closeWriter();
                     }
-                    return withWriter(name, acquire(name, REQUESTS), creator, operation);
+                    return withWriter(name, acquire(name, REQUESTS), caller, creator, operation);
                 })
                 // An earlier attempt of the same request may still be running elsewhere.
                 .recover(cause -> Future.failedFuture(
@@ -227,42 +271,85 @@ public final class ProducerRegistry {
     private <R> Future<R> withWriter(
             Name name,
             ProducerState state,
+            BudgetOwner caller,
             StreamCreator creator,
             Function<NumberedWriter<byte[]>, Single<R>> operation) {
         NumberedWriter<byte[]> writer = state.writer;
         if (writer == null) {
-            writer = client.numberedWriter(
-                    name.stream, name.producer, Serializers.bytes(), options.withCreator(creator));
+            try {
+                writer = client.numberedWriter(
+                        name.stream, name.producer, Serializers.bytes(), options.withCreator(creator));
+            } catch (RuntimeException invalidName) {
+                forgetIfUnused(name, state);
+                throw invalidName;
+            }
             state.writer = writer;
             state.writers++;
         }
         NumberedWriter<byte[]> activeWriter = writer;
-        state.inFlight++;
+        WriterReservation reservation = beginCall(name, state, caller);
         Promise<R> done = Promise.promise();
-        var unused = operation
-                .apply(activeWriter)
-                .subscribe(
-                        result -> context.runOnContext(nothing -> {
-                            release(state);
-                            done.complete(result);
-                        }),
-                        failure -> context.runOnContext(nothing -> {
-                            release(state);
-                            onWriterFailure(name, state, activeWriter, failure);
-                            done.fail(failure);
-                        }));
+        Consumer<Throwable> onFailure = failure -> context.runOnContext(nothing -> {
+            if (reservation.granted().succeeded()) {
+                onWriterFailure(name, state, activeWriter, failure);
+            }
+            endCall(name, state, reservation, activeWriter);
+            done.fail(failure);
+        });
+        reservation
+                .granted()
+                .onComplete(
+                        granted -> {
+                            var unused = operation
+                                    .apply(activeWriter)
+                                    .subscribe(
+                                            result -> context.runOnContext(nothing -> {
+                                                endCall(name, state, reservation, activeWriter);
+                                                done.complete(result);
+                                            }),
+                                            onFailure::accept);
+                        },
+                        onFailure::accept);
         return done.future();
     }
 
-    private ProducerState acquire(Name name, Owner owner) {
-        ProducerState state = open.get(name);
-        if (state == null) {
-            if (open.size() >= maxOpen && !evictEldest()) {
-                throw new ProblemException(429, "limit of " + maxOpen + " producers reached; retry later");
+    private WriterReservation beginCall(Name name, ProducerState state, BudgetOwner caller) {
+        state.inFlight++;
+        WriterReservation reservation = state.reservation;
+        if (reservation == null) {
+            if (idle.remove(name) != null) {
+                idleBytes -= state.cachedBytes;
             }
-            state = Objects.requireNonNullElseGet(evicted.remove(name), ProducerState::new);
-            open.put(name, state);
+            reservation = new WriterReservation(context.owner(), activeBudget, caller, state.activeBytes());
+            state.reservation = reservation;
         }
+        return reservation;
+    }
+
+    private void endCall(Name name, ProducerState state, WriterReservation reservation, NumberedWriter<byte[]> writer) {
+        int segments = writer.segmentCount();
+        long bytes = PRODUCER_BYTES + WriterCache.estimateBytes(name.stream, segments);
+        if (segments > 0) {
+            state.writerBytes = bytes;
+        }
+        if (--state.inFlight > 0) {
+            reservation.resize(state.activeBytes());
+            return;
+        }
+        state.reservation = null;
+        reservation.resize(0);
+        state.idleTicks = 0;
+        state.cachedBytes = Math.max(bytes, state.writerBytes);
+        idle.put(name, state);
+        idleBytes += state.cachedBytes;
+        // The latest writer stays even if it alone exceeds the limit.
+        while (idleBytes > maxIdleBytes && idle.size() > 1) {
+            evict(idle.keySet().iterator().next());
+        }
+    }
+
+    private ProducerState acquire(Name name, Owner owner) {
+        ProducerState state = producers.computeIfAbsent(name, added -> new ProducerState());
         if (state.owner != owner) {
             if (state.owner != null) {
                 state.owner.onTakenOver(name);
@@ -275,11 +362,6 @@ public final class ProducerRegistry {
             state.forgetSequence();
         }
         return state;
-    }
-
-    private static void release(ProducerState state) {
-        state.inFlight--;
-        state.idleTicks = 0;
     }
 
     /**
@@ -307,49 +389,49 @@ public final class ProducerRegistry {
     /** Releases the producers of a closed connection. */
     void releaseAll(Owner owner, Collection<Name> names) {
         for (Name name : names) {
-            ProducerState dormant = evicted.get(name);
-            if (dormant != null && dormant.owner == owner) {
-                evicted.remove(name);
-            }
-            ProducerState state = open.get(name);
+            ProducerState state = producers.get(name);
             if (state != null && state.owner == owner) {
                 state.owner = null;
+                forgetIfUnused(name, state);
             }
         }
     }
 
     /** Closes all writers once their events are durable. */
     public void close() {
-        open.values().forEach(ProducerState::closeWriter);
-        open.clear();
-        evicted.clear();
+        producers.values().forEach(ProducerState::closeWriter);
+        producers.clear();
+        idle.clear();
+        idleBytes = 0;
     }
 
     /** Closes idle writers. Called periodically. */
     public void tick() {
-        open.values().removeIf(candidate -> {
-            if (candidate.inFlight > 0 || candidate.idleTicks++ < IDLE_TICKS) {
-                return false;
+        List<Name> expired = new ArrayList<>();
+        idle.forEach((name, state) -> {
+            if (state.idleTicks++ >= IDLE_TICKS) {
+                expired.add(name);
             }
-            candidate.closeWriter();
-            return candidate.owner == null || candidate.owner == REQUESTS;
         });
+        expired.forEach(this::evict);
     }
 
-    /** Evicts the least recently used producer with no calls in flight. Returns false if all producers are busy. */
-    private boolean evictEldest() {
-        for (Iterator<Map.Entry<Name, ProducerState>> iterator = open.entrySet().iterator(); iterator.hasNext(); ) {
-            Map.Entry<Name, ProducerState> eldest = iterator.next();
-            ProducerState candidate = eldest.getValue();
-            if (candidate.inFlight == 0) {
-                candidate.closeWriter();
-                if (candidate.owner != null && candidate.owner != REQUESTS) {
-                    evicted.put(eldest.getKey(), candidate);
-                }
-                iterator.remove();
-                return true;
-            }
+    /** Closes an idle writer. Its sequence number is reloaded on next use. */
+    private void evict(Name name) {
+        ProducerState state = Objects.requireNonNull(idle.remove(name));
+        idleBytes -= state.cachedBytes;
+        state.closeWriter();
+        forgetIfUnused(name, state);
+    }
+
+    private void forgetIfUnused(Name name, ProducerState state) {
+        if ((state.owner == null || state.owner == REQUESTS) && state.inFlight == 0 && !idle.containsKey(name)) {
+            producers.remove(name);
         }
-        return false;
+    }
+
+    /** Returns the number of writers that have not been closed. */
+    long countWriters() {
+        return producers.values().stream().filter(state -> state.writer != null).count();
     }
 }

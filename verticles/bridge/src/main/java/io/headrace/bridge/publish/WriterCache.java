@@ -60,11 +60,6 @@ final class WriterCache {
                     });
         }
 
-        private long estimateBytes() {
-            long nameBytes = (long) stream.scope().length() + stream.name().length();
-            return WRITER_BYTES + nameBytes + Math.max(1, writer.segmentCount()) * (SEGMENT_BYTES + nameBytes);
-        }
-
         private void close() {
             var unused = writer.close().onErrorComplete().subscribe();
         }
@@ -84,6 +79,12 @@ final class WriterCache {
         this.maxBytes = maxBytes;
     }
 
+    /** Returns the approximate heap size of a writer without its events. */
+    static long estimateBytes(StreamName stream, int segments) {
+        long nameBytes = (long) stream.scope().length() + stream.name().length();
+        return WRITER_BYTES + nameBytes + Math.max(1, segments) * (SEGMENT_BYTES + nameBytes);
+    }
+
     boolean contains(StreamName stream) {
         return entries.containsKey(stream);
     }
@@ -98,7 +99,7 @@ final class WriterCache {
     /** Ends a write. The writer's size is known only now, and changes when the stream scales. */
     void release(Entry entry, StreamCreator publisher) {
         entry.publishers.remove(publisher);
-        long size = entry.estimateBytes();
+        long size = estimateBytes(entry.stream, entry.writer.segmentCount());
         if (size != entry.chargedBytes && entries.get(entry.stream) == entry) {
             bytes += size - entry.chargedBytes;
             entry.chargedBytes = size;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.publish.GatewayPublisher;
@@ -14,6 +15,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.record.KeySelection;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ExpectedPosition;
@@ -197,9 +199,10 @@ public final class EventRoutes {
 
     private void lastSequence(RoutingContext context) {
         ProducerRegistry.Name name = producer(context);
+        BudgetOwner caller = ConnectionOwner.of(Channels.of(context.request().connection()));
         StreamCreator creator = auth.creatorFor(context);
         producers
-                .call(registry -> registry.lastSequenceForRequest(name, creator))
+                .call(registry -> registry.lastSequenceForRequest(name, caller, creator))
                 .map(last -> JsonObject.of("last", last))
                 .onComplete(
                         json -> HttpResponses.json(context.request(), 200, json),
@@ -224,9 +227,10 @@ public final class EventRoutes {
                     publisher.publishBatch(stream, creator, batch).map(PublishResult::of);
         }
         ProducerRegistry.Name name = producer(context);
+        BudgetOwner caller = ConnectionOwner.of(Channels.of(context.request().connection()));
         long first = QueryParameters.positive(context, "sequence", NumberedWriter.MAX_SEQUENCE, 1);
         return (index, batch) -> producers
-                .call(registry -> registry.publishRequest(name, creator, first + index, batch))
+                .call(registry -> registry.publishRequest(name, caller, creator, first + index, batch))
                 .map(results -> PublishResult.numbered(first + index, results));
     }
 

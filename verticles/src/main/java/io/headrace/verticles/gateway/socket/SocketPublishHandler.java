@@ -14,6 +14,7 @@ import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
@@ -327,6 +328,11 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     @Override
     public void onTakenOver(Name name) {
         takenOver.add(name);
+    }
+
+    @Override
+    public BudgetOwner budgetOwner() {
+        return peer.owner();
     }
 
     @Override

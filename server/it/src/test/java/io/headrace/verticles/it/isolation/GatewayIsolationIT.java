@@ -9,12 +9,14 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.testkit.runner.TestTier;
+import io.headrace.verticles.it.TestWebSocketPeer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -63,6 +65,9 @@ final class GatewayIsolationIT {
             Map.entry("removeEntry", "?key=ann/1"),
             Map.entry("getScalingEvents", "?from=0&to=1"),
             Map.entry("getWrites", "?from=0"));
+
+    private static final int SOCKETS_PER_ROUND = 3;
+    private static final int PRODUCERS_PER_SOCKET = 64;
 
     private record Route(String method, String path, JsonObject operation) {}
 
@@ -229,12 +234,52 @@ final class GatewayIsolationIT {
         }
     }
 
+    /** The gateway's writers for all these producers would exceed the heap. */
+    @Test
+    @Tag("soak")
+    void servesOthersBesideManyProducersOnManySegments() throws Exception {
+        int rounds = 8;
+        createStream("wide", 1_000);
+        String grant = "{'stream':'site/wide','allow':['write']}";
+        String issued =
+                server.call(SITE, "POST", "/v1/tickets", "{'lifetime':3600,'subject':'ann','grants':[" + grant + "]}");
+        String ticket = new JsonObject(issued).getString("ticket");
+        List<TestWebSocketPeer> peers = new ArrayList<>();
+        try {
+            // Each round adds producers, and keeps the earlier ones active.
+            for (int round = 1; round <= rounds; round++) {
+                for (int i = 0; i < SOCKETS_PER_ROUND; i++) {
+                    peers.add(server.socket(ticket));
+                }
+                for (int i = 0; i < peers.size() * PRODUCERS_PER_SOCKET; i++) {
+                    int socket = i / PRODUCERS_PER_SOCKET;
+                    peers.get(socket)
+                            .send(JsonObject.of("op", "publish", "id", "p" + i, "stream", "site/wide", "text", "v")
+                                    .put("producer", "_p" + i)
+                                    .put("sequence", round - socket / SOCKETS_PER_ROUND));
+                }
+                server.assertOthersProgress();
+                for (int i = 0; i < peers.size() * PRODUCERS_PER_SOCKET; i++) {
+                    assertThat(peers.get(i / PRODUCERS_PER_SOCKET).next()).contains("\"op\"");
+                }
+            }
+        } finally {
+            peers.forEach(TestWebSocketPeer::close);
+            server.assertNoOutOfMemory();
+        }
+    }
+
     private static void createStream(String name) throws Exception {
+        createStream(name, 1);
+    }
+
+    private static void createStream(String name, int segments) throws Exception {
         server.call(
                 SITE,
                 "POST",
                 "/v1/scopes/site/streams",
-                "{'streamName':'" + name + "','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':1}}");
+                "{'streamName':'" + name + "','scalingPolicy':{'type':'FIXED_NUM_SEGMENTS','minSegments':" + segments
+                        + "}}");
     }
 
     private static DynamicTest requests(String name, String head, String body) {
