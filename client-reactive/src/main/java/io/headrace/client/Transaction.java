@@ -49,6 +49,11 @@ public final class Transaction<T> {
         return writer.id();
     }
 
+    /** Returns the number of segments that events are routed to. Each takes some memory. */
+    public int segmentCount() {
+        return writer.segmentCount();
+    }
+
     /**
      * Adds an event without a key. Such events are routed by the transaction ID, so they keep their order. Emits the
      * result once the event is durably stored in the transaction.

@@ -28,6 +28,7 @@ public final class TransactionWriter {
     private final TransactionCalls calls;
     private final StreamName stream;
     private final UUID id;
+    private final int segmentCount;
     private final WriterOptions options;
     private final StreamWriter events;
     private ClientLoop.@Nullable Cancellable pingTimer;
@@ -44,6 +45,7 @@ public final class TransactionWriter {
         this.calls = calls;
         this.stream = stream;
         this.id = started.id();
+        this.segmentCount = started.segments().size();
         this.options = options;
         this.events = new StreamWriter(
                 resources, stream, WriteTarget.transaction(stream, id, started.segments(), format), options);
@@ -114,6 +116,10 @@ public final class TransactionWriter {
 
     public UUID id() {
         return id;
+    }
+
+    public int segmentCount() {
+        return segmentCount;
     }
 
     public StreamWriter events() {

@@ -167,4 +167,29 @@ final class SocketTransactionTest extends GatewayTest {
             }
         }
     }
+
+    @Test
+    @Tag("long")
+    void chargesTransactionForItsSegments() throws Exception {
+        createStream("a", 1_000);
+        List<TestWebSocketPeer> peers = new ArrayList<>();
+        try (TestWebSocketPeer first = new TestWebSocketPeer()) {
+            String transaction = begin(first, 600);
+            JsonObject response;
+            do {
+                assertThat(peers.size() * 1_000_000L)
+                        .as("bytes of the writers")
+                        .isLessThan(Runtime.getRuntime().maxMemory() / 8);
+                peers.add(0, new TestWebSocketPeer());
+                response = peers.get(0)
+                        .send(messageWithStream("resume", transaction).put("lease", 600))
+                        .nextJson();
+            } while (response.getString("op").equals("resumed"));
+
+            assertThat(response.getString("detail")).contains("has used its share");
+            assertThat(status(first, transaction)).isEqualTo("OPEN");
+        } finally {
+            peers.forEach(TestWebSocketPeer::close);
+        }
+    }
 }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -28,6 +29,8 @@ import java.util.function.Supplier;
 final class SocketTransactionHandler {
     /** The approximate memory of a transaction with a few dozen segments, here and in their partitions. */
     private static final int TRANSACTION_BYTES = 128 << 10;
+
+    private static final long SEGMENT_BYTES = 2 << 10;
 
     private final SocketPeer peer;
     private final Context context;
@@ -52,7 +55,9 @@ final class SocketTransactionHandler {
     Future<?> begin(String id, PeerMessage message, StreamCreator creator) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
-        return open(id, "begun", () -> publisher.begin(stream, lease, creator));
+        return open(id, "begun", () -> publisher.begin(stream, lease, creator), unwanted -> unwanted.abort()
+                .onErrorComplete()
+                .andThen(unwanted.release()));
     }
 
     /** The future completes once the peer has a response. */
@@ -63,13 +68,27 @@ final class SocketTransactionHandler {
         if (open.containsKey(transaction)) {
             throw ProblemException.badField("transaction", "is already open on this connection");
         }
-        return open(id, "resumed", () -> publisher.resume(stream, transaction, lease));
+        return open(id, "resumed", () -> publisher.resume(stream, transaction, lease), Transaction::release);
     }
 
-    private Future<?> open(String id, String op, Supplier<Future<Transaction<byte[]>>> call) {
+    /** @param undo reverts the call if the transaction turns out to exceed the owner's share */
+    private Future<?> open(
+            String id,
+            String op,
+            Supplier<Future<Transaction<byte[]>>> call,
+            Function<Transaction<byte[]>, Completable> undo) {
         MemoryLimiter.Reservation memory = state.reserve(peer.owner(), TRANSACTION_BYTES);
         return Future.succeededFuture(call)
                 .compose(Supplier::get)
+                .map(opened -> {
+                    try {
+                        memory.resize(Math.max(TRANSACTION_BYTES, SEGMENT_BYTES * opened.segmentCount()));
+                        return opened;
+                    } catch (ProblemException shareExceeded) {
+                        var unused = undo.apply(opened).onErrorComplete().subscribe();
+                        throw shareExceeded;
+                    }
+                })
                 .onComplete(
                         begun -> {
                             Transaction<byte[]> previous = isClosed ? begun : open.put(begun.id(), begun);
