@@ -13,6 +13,7 @@ import io.headrace.engine.segments.tier.TierContext;
 import io.headrace.engine.segments.tier.TierLimits;
 import io.headrace.engine.segments.tier.TierOptions;
 import io.headrace.engine.segments.tier.TierStatus;
+import io.headrace.testkit.runner.HangLimit;
 import io.headrace.tiering.ChunkStorage;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -36,7 +37,9 @@ import java.util.function.BooleanSupplier;
 final class TieredPartition implements AutoCloseable {
     static final String FIRST = "a/b/0";
     static final String SECOND = "a/b/1";
-    private static final long TIMEOUT_SECONDS = 120;
+    /** Exceeds the checkpoint interval, for which the sources of a join can await their deletion. */
+    private static final long TIMEOUT_SECONDS = HangLimit.HANG_SECONDS;
+
     private static final long TICK_MILLIS = 10;
     static final long BLOCK_CACHE_BYTES = 4 << 20;
     static final TierOptions OPTIONS =

@@ -224,10 +224,15 @@ final class SimulatedLog implements PartitionLog {
     @Override
     public void truncate(long frame, Callback<Done> truncated) {
         require(frame <= durable + 1, "truncated at frame " + frame + ", which is not durable");
+        // By the time of the response, the next owner may have truncated further, which this one cannot know.
+        long[] first = new long[1];
         updateMetadata(
-                () -> log.truncate(frame, simulation),
                 () -> {
-                    firstFrame = log.first;
+                    log.truncate(frame, simulation);
+                    first[0] = log.first;
+                },
+                () -> {
+                    firstFrame = first[0];
                     truncated.done(Done.DONE);
                 },
                 truncated);
