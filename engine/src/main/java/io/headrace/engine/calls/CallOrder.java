@@ -41,6 +41,11 @@ public final class CallOrder {
         return mark == null || stamp.owner() > mark.owner || stamp.progress().isNewerThan(mark.progress);
     }
 
+    /** Returns whether any progress of the call's sender has been recorded for the slot. */
+    public boolean hasMark(int slot, CallStamp stamp) {
+        return marks.containsKey(key(slot, stamp.caller()));
+    }
+
     public void put(int slot, int caller, long owner, Progress progress) {
         marks.put(key(slot, caller), new Mark(owner, progress));
     }

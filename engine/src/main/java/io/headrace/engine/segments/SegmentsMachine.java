@@ -325,7 +325,10 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             turn.replyConfirmed(replyTo, new SegmentReply.Outdated());
             return;
         }
-        if (supersedesEarlierCalls(call.command()) && state.calls().isAhead(slot, stamp)) {
+        // A deletion leaves a mark, so without one there is nothing for a creation to supersede.
+        boolean supersedes = supersedesEarlierCalls(call.command())
+                || (mayReuseName(call.command()) && state.calls().hasMark(slot, stamp));
+        if (supersedes && state.calls().isAhead(slot, stamp)) {
             merges.requireLoaded(call.command());
             new SegmentRecord.CallerProgress(slot, stamp.caller(), stamp.owner(), stamp.progress()).logTo(turn);
         }
@@ -339,6 +342,12 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 || command instanceof SegmentCommand.Merge
                 || command instanceof SegmentCommand.MergeBatch
                 || command instanceof SegmentCommand.UpdatePolicy;
+    }
+
+    /** A mirrored stream has its source's segment numbers, even if a deleted stream of the same name has used them. */
+    private static boolean mayReuseName(SegmentCommand command) {
+        return command instanceof SegmentCommand.CreateMirrored
+                || (command instanceof SegmentCommand.Create && !SegmentName.isTransactionSegment(command.segment()));
     }
 
     private void seal(Segment segment, Turn<SegmentCommand, SegmentReply> turn) {

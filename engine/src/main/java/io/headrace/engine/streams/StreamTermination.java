@@ -125,7 +125,9 @@ final class StreamTermination implements Workflow {
             if (!delete.markSealed()) {
                 c.begin(subject, new DeleteStream(true));
             } else {
-                c.put(new RetiredRow(stream.name(), stream.graph.highestNumber() + 1));
+                // A mirrored stream can have lower numbers than its predecessor.
+                int next = Math.max(c.state().firstNumber(stream.name()), stream.graph.highestNumber() + 1);
+                c.put(new RetiredRow(stream.name(), next));
                 StreamName evicted =
                         c.state().retired.evictionCandidate(c.quota().limitBytes());
                 if (evicted != null) {

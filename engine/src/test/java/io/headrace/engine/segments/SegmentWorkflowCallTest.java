@@ -7,7 +7,10 @@ import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.calls.CallStamp.Progress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests workflow commands that are delayed, duplicated or sent by a previous owner. */
 class SegmentWorkflowCallTest {
@@ -37,6 +40,25 @@ class SegmentWorkflowCallTest {
             rig.handOver();
             assertThat(rig.get(call(1, 1, CREATE))).isEqualTo(OUTDATED);
             assertThat(rig.get(call(1, 2, DELETE))).isEqualTo(new SegmentReply.NoSuchSegment(TRANSACTION));
+        }
+    }
+
+    /** A mirror uses its source's segment numbers, and the released stream continues from them. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void rejectsStaleDeleteAfterNameIsReused(boolean isMirrored) {
+        SegmentCommand.Create create = new SegmentCommand.Create(SEGMENT, 0, 0, 0);
+        SegmentCommand delete = call(1, 1, new SegmentCommand.Delete(SEGMENT));
+        try (SegmentsTestRig rig = new SegmentsTestRig()) {
+            rig.create(SEGMENT);
+            assertThat(rig.get(delete)).isEqualTo(OK);
+            assertThat(rig.get(call(
+                            1, 2, isMirrored ? new SegmentCommand.CreateMirrored(create, new UUID(1, 1)) : create)))
+                    .isEqualTo(OK);
+
+            assertThat(rig.get(delete)).isEqualTo(OUTDATED);
+            rig.crash();
+            assertThat(rig.get(delete)).isEqualTo(OUTDATED);
         }
     }
 

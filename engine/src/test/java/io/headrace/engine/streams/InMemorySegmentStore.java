@@ -2,6 +2,9 @@
 package io.headrace.engine.streams;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.name.Slots;
+import io.headrace.engine.calls.CallOrder;
+import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.netty.buffer.ByteBufUtil;
@@ -36,6 +39,9 @@ final class InMemorySegmentStore {
 
     LongSupplier modificationClock = () -> 0;
     Consumer<String> writeListener = segment -> {};
+
+    /** Protects mirrored segments, which can reuse names, from stale calls. Workflows must tolerate all others. */
+    private final CallOrder calls = new CallOrder();
 
     static final class Segment {
         final List<String> events = new ArrayList<>();
@@ -113,6 +119,14 @@ final class InMemorySegmentStore {
 
     SegmentReply execute(SegmentCommand command) {
         if (command instanceof SegmentCommand.WorkflowCall called) {
+            int slot = Slots.of(called.segment());
+            CallStamp stamp = called.stamp();
+            if (calls.isOutdated(slot, stamp)) {
+                return new SegmentReply.Outdated();
+            }
+            if (called.command() instanceof SegmentCommand.CreateMirrored && calls.isAhead(slot, stamp)) {
+                calls.put(slot, stamp.caller(), stamp.owner(), stamp.progress());
+            }
             return execute(called.command());
         }
         executed++;

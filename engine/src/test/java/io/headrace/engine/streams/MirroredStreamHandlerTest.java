@@ -210,6 +210,22 @@ class MirroredStreamHandlerTest {
     }
 
     @Test
+    void keepsRetiredSegmentNumbersWhenMirroredStreamIsDeleted() {
+        StreamsHarness rig = new StreamsHarness();
+        rig.execute(new StreamCommand.CreateScope("s"));
+        rig.execute(StreamsFixtures.createStream(S, 5));
+        rig.execute(new StreamCommand.SealStream(S));
+        rig.execute(new StreamCommand.DeleteStream(S));
+        applyStep(rig, new MirrorStep.Begin(fixed(2), List.of(FIRST)));
+        applyStep(rig, new MirrorStep.Seal());
+        rig.execute(new StreamCommand.DeleteStream(S));
+
+        rig.execute(StreamsFixtures.createStream(S, 1));
+
+        assertThat(rig.store.segments.keySet()).contains(segment(5, 0));
+    }
+
+    @Test
     void skipsDataTruncatedAtSource() {
         StreamsHarness rig = mirrored(FIRST);
         rig.store.append(segment(0, 0), "a", "b");
