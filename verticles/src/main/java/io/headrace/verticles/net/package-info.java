@@ -22,7 +22,7 @@
  *   <tr><td>{@code RequestHeadLimiter}</td><td>large and pipelined request headers</td><td>requests are rejected</td></tr>
  *   <tr><td>{@code MemoryLimiter}</td><td>unhandled gateway input; subscriptions and similar state</td><td>status 429</td></tr>
  *   <tr><td>{@code TurnLimiter}</td><td>starting gateway requests; controller lookups</td><td>requests wait</td></tr>
- *   <tr><td>{@code LoopWorkLimiter}</td><td>WebSocket input per event loop iteration</td><td>sockets are paused</td></tr>
+ *   <tr><td>{@code LoopWorkLimiter}</td><td>messages and requests per event loop iteration</td><td>sockets are paused</td></tr>
  *   <tr><td>{@code DataApi}</td><td>incoming bodies and large messages; unacknowledged writes</td><td>sockets are paused</td></tr>
  *   <tr><td>{@code DataApi}</td><td>pages and table values; large events; searches</td><td>reads wait</td></tr>
  *   <tr><td>{@code ReaderScheduler}</td><td>catch-up readers and snapshots</td><td>readers take turns</td></tr>

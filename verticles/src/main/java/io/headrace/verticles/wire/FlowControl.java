@@ -1,12 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.wire.FrameHeader;
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.quota.OwnerUsage;
 import io.headrace.verticles.quota.Permit;
+import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
+import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +40,7 @@ final class FlowControl {
     private final WireOptions options;
     private final Context context;
     private final NetSocket socket;
+    private final LoopWorkLimiter work;
     private final Runnable parse;
     private final IntSupplier backlog;
 
@@ -69,7 +74,9 @@ final class FlowControl {
     private @Nullable Permit permit;
 
     private boolean isAwaitingFormat;
+    private boolean isAwaitingTurn;
     private boolean isPaused;
+    private boolean isPauseCounted;
     private boolean isWaitingForShare;
     private boolean isClosed;
 
@@ -80,11 +87,18 @@ final class FlowControl {
      * @param parse executes the received commands and then calls {@link #onParsed}
      * @param backlog returns the bytes that are encoded but not yet written
      */
-    FlowControl(WireNode node, Context context, NetSocket socket, Runnable parse, IntSupplier backlog) {
+    FlowControl(
+            WireNode node,
+            Context context,
+            NetSocket socket,
+            LoopWorkLimiter work,
+            Runnable parse,
+            IntSupplier backlog) {
         this.node = node;
         this.options = node.options();
         this.context = context;
         this.socket = socket;
+        this.work = work;
         this.parse = parse;
         this.backlog = backlog;
         this.appendRate = node.appendRate().newShare();
@@ -107,6 +121,7 @@ final class FlowControl {
         requestShare.release(settledBytes);
         isIdentified = true;
         owner = newOwner;
+        ConnectionOwner.set(Channels.of(socket), owner);
         selectShares();
         unsent.reserve(unsentBytes);
         requestShare.reserve(settledBytes);
@@ -173,6 +188,20 @@ final class FlowControl {
     /** Records whether the next command is a write that may have to wait; see {@link WireNode#setWritesPaused}. */
     void setWriteNext(boolean isWrite) {
         isWriteNext = isWrite;
+    }
+
+    /** Counts an executed request that others follow. These wait if the owner has had its turn on the event loop. */
+    void onPipelinedRequest() {
+        Channel channel = Channels.of(socket);
+        if (work.charge(channel, 0)) {
+            isAwaitingTurn = true;
+            work.awaitTurn(channel).onComplete(done -> {
+                isAwaitingTurn = false;
+                if (channel.isOpen()) {
+                    parse.run();
+                }
+            });
+        }
     }
 
     /** Suspends command execution for a {@link StreamFormatLookup}. */
@@ -257,6 +286,7 @@ final class FlowControl {
     boolean isFull() {
         return isWriteBlocked()
                 || isAwaitingFormat
+                || isAwaitingTurn
                 || isAwaitingPermit()
                 || requestBytes >= options.requestBytes()
                 || unsent.isFull()
@@ -273,6 +303,7 @@ final class FlowControl {
     private boolean hasCapacity() {
         return !isWriteBlocked()
                 && !isAwaitingFormat
+                && !isAwaitingTurn
                 && !isAwaitingPermit()
                 && requestBytes <= options.requestBytes() / 2
                 && unsent.isBelowLowWaterMark()
@@ -302,9 +333,12 @@ final class FlowControl {
         long now = System.nanoTime();
         partialFrame.update(partialBytes, isFull, now);
         boolean shouldPause = isFull || !partialFrame.canGrow();
-        if (shouldPause && !isPaused) {
-
+        // Taking turns is routine, and does not count as backpressure.
+        if (shouldPause && !isAwaitingTurn && !isPauseCounted) {
             node.counters().pauses.increment();
+        }
+        isPauseCounted = shouldPause && (isPauseCounted || !isAwaitingTurn);
+        if (shouldPause && !isPaused) {
             idleSinceNanos = now;
         }
         // Reading a little more detects a disconnect at once.

@@ -16,6 +16,7 @@ import io.headrace.engine.segments.SegmentReply;
 import io.headrace.security.StoreToken;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.net.ConnectionLimiter;
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
 import io.headrace.verticles.wire.StreamFormatLookup.Format;
@@ -84,14 +85,19 @@ final class WireConnection {
     private long closeTimer = NO_TIMER;
 
     /** @param closeHandler called on the event loop after the connection closes */
-    WireConnection(WireNode node, Context context, NetSocket socket, Consumer<WireConnection> closeHandler) {
+    WireConnection(
+            WireNode node,
+            Context context,
+            NetSocket socket,
+            LoopWorkLimiter work,
+            Consumer<WireConnection> closeHandler) {
         this.node = node;
         this.context = context;
         this.socket = socket;
         this.id = node.nextConnectionId();
         this.accessFilter = new WireAccessFilter(this, node);
         this.batcher = new CommandBatcher(node.partitions());
-        this.flow = new FlowControl(node, context, socket, this::parse, this::backlog);
+        this.flow = new FlowControl(node, context, socket, work, this::parse, this::backlog);
         this.deferred = new DeferredRequestQueue(node, flow);
         this.writers = new WireWriterManager(this, node, batcher, deferred);
         this.outbox = new Outbox(socket, node.counters(), flow::unsent, this::onWritten);
@@ -237,7 +243,11 @@ final class WireConnection {
         received.skip(FrameHeader.BYTES);
         frameBytes = length;
         flow.partialFrame().onFrameCompleted();
-        WireCommandDispatcher.execute(this, WireDecoder.decode(type, received.take(length, writers.buffersOf(type))));
+        WireCommand command = WireDecoder.decode(type, received.take(length, writers.buffersOf(type)));
+        WireCommandDispatcher.execute(this, command);
+        if (command instanceof Request && received.readableBytes() > 0) {
+            flow.onPipelinedRequest();
+        }
         return true;
     }
 

@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.Sockets;
+import io.headrace.verticles.vertx.VertxInternals;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.NetServer;
@@ -11,6 +13,7 @@ import io.vertx.core.net.NetSocket;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Accepts wire protocol connections. Multiple instances share one port, and each serves its connections on its own
@@ -24,6 +27,7 @@ public final class WireVerticle extends VerticleBase {
 
     private final WireNode node;
     private final Set<WireConnection> connections = new HashSet<>();
+    private final LoopWorkLimiter work = new LoopWorkLimiter(this::afterPoll);
     private volatile int port;
 
     public WireVerticle(WireNode node) {
@@ -57,9 +61,15 @@ public final class WireVerticle extends VerticleBase {
     private void accept(NetSocket socket) {
         node.limit().register(Channels.of(socket));
         Sockets.shortenKeepAlive(socket);
-        WireConnection connection = new WireConnection(node, context, socket, connections::remove);
+        WireConnection connection = new WireConnection(node, context, socket, work, connections::remove);
         connections.add(connection);
         connection.start();
+    }
+
+    /** Netty runs a task that another task has added before it polls sockets, but not one that was scheduled. */
+    private void afterPoll(Runnable task) {
+        var unused = VertxInternals.eventLoop(context)
+                .schedule(() -> context.runOnContext(v -> task.run()), 0, TimeUnit.MILLISECONDS);
     }
 
     private void tick() {

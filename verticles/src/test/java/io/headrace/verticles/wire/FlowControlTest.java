@@ -394,4 +394,21 @@ final class FlowControlTest {
             assertThat(store.node.counters().appendDelayMillis()).isEqualTo(750);
         }
     }
+
+    @Test
+    void completesPipelinedRequestsOfConnectionsThatTakeTurns() throws Exception {
+        restart(options(64 * MIB, MIB, MIB), 256L * MIB);
+        int requests = 5_000;
+        try (WireClient first = writer(WRITER, SEGMENT);
+                WireClient second = store.connect()) {
+            for (int i = 0; i < requests; i++) {
+                first.send(new GetStreamSegmentInfo(i, SEGMENT, ""));
+                second.send(new GetStreamSegmentInfo(i, SEGMENT, ""));
+            }
+            for (int i = 0; i < requests; i++) {
+                assertThat(first.read(StreamSegmentInfo.class).requestId()).isEqualTo(i);
+                assertThat(second.read(StreamSegmentInfo.class).requestId()).isEqualTo(i);
+            }
+        }
+    }
 }

@@ -28,13 +28,13 @@ import io.headrace.verticles.gateway.http.SegmentRoutes;
 import io.headrace.verticles.gateway.http.StreamMaintenanceRoutes;
 import io.headrace.verticles.gateway.http.TableRoutes;
 import io.headrace.verticles.gateway.read.GatewayReader;
-import io.headrace.verticles.gateway.socket.LoopWorkLimiter;
 import io.headrace.verticles.gateway.socket.SocketAccessFilter;
 import io.headrace.verticles.gateway.socket.SocketEnvironment;
 import io.headrace.verticles.gateway.socket.SocketPeer;
 import io.headrace.verticles.gateway.socket.SocketPublishHandler;
 import io.headrace.verticles.gateway.socket.SocketSession;
 import io.headrace.verticles.gateway.socket.SocketSubscriptionHandler;
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
@@ -108,7 +108,7 @@ public final class DataApi implements SocketEnvironment {
                 owners.register("readers", new ByteBudget(options.maxBytesInFlight() / 2)),
                 owners.register("searches", new ByteBudget(options.maxBytesInFlight() / 4)),
                 state);
-        this.work = new LoopWorkLimiter(reader);
+        this.work = new LoopWorkLimiter(reader::yieldThen);
         this.responses = new UnsentBytesLimiter(
                 owners.register("pages and table values", new ByteBudget(options.maxBytesInFlight())));
         this.producers = node.producers(client, context);

@@ -6,6 +6,7 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.RequestAdmission;
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.vertx.core.Vertx;
 
 /** The resources that the WebSockets of one gateway instance share. */

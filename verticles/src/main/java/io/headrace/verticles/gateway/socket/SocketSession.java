@@ -19,6 +19,7 @@ import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.net.ClientAddressResolver;
+import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
 import io.headrace.verticles.vertx.VertxInternals;

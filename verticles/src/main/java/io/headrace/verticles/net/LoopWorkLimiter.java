@@ -1,15 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.verticles.gateway.socket;
+package io.headrace.verticles.net;
 
 import io.headrace.bridge.flow.ConnectionOwner;
-import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.codecs.flow.ByteBudget;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
+import java.util.concurrent.Executor;
 
 /**
- * Limits the WebSocket input that an event loop handles for one owner before it serves its other connections again. Netty
- * takes turns between connections, which favors an owner with many. Confined to the event loop.
+ * Limits the WebSocket messages or segment store requests that an event loop handles for one owner before it serves its other
+ * connections again. Netty takes turns between connections, which favors an owner with many. Confined to the event loop.
  */
 public final class LoopWorkLimiter {
 
@@ -23,15 +23,16 @@ public final class LoopWorkLimiter {
     private static final int RESUME_BYTES = 32 << 10;
 
     private final ByteBudget round = new ByteBudget(BYTES_PER_ROUND);
-    private final FeedLoop loop;
+    private final Executor afterPoll;
     private boolean isScheduled;
 
-    public LoopWorkLimiter(FeedLoop loop) {
-        this.loop = loop;
+    /** @param afterPoll runs a task on the event loop once the loop has served its sockets */
+    public LoopWorkLimiter(Executor afterPoll) {
+        this.afterPoll = afterPoll;
     }
 
     /** Counts a message or frame. Returns whether the connection must {@link #awaitTurn} before the next one. */
-    boolean charge(Channel connection, int bytes) {
+    public boolean charge(Channel connection, int bytes) {
         ByteBudget share = round.shareOf(ConnectionOwner.of(connection));
         share.reserve(Math.min(MESSAGE_BYTES + bytes, BYTES_PER_ROUND / 4));
         // A quiet loop lets its usage accumulate, which saves a task per message.
@@ -41,7 +42,8 @@ public final class LoopWorkLimiter {
         return share.isFull();
     }
 
-    Future<?> awaitTurn(Channel connection) {
+    /** Completes when the connection may continue, or has closed. */
+    public Future<?> awaitTurn(Channel connection) {
         return ConnectionOwner.reserve(connection, round.shareOf(ConnectionOwner.of(connection)), RESUME_BYTES)
                 .onComplete(done -> scheduleRound());
     }
@@ -49,7 +51,7 @@ public final class LoopWorkLimiter {
     private void scheduleRound() {
         if (!isScheduled) {
             isScheduled = true;
-            loop.yieldThen(() -> {
+            afterPoll.execute(() -> {
                 isScheduled = false;
                 startRound();
             });
