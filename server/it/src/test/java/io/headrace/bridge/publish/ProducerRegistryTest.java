@@ -2,6 +2,7 @@
 package io.headrace.bridge.publish;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -202,6 +203,45 @@ final class ProducerRegistryTest {
         publish(small, name -> {}, 2);
 
         assertThat(isTakenOver).isTrue();
+    }
+
+    @Test
+    void detectsTakeoverAtSequenceOfRejectedEvent() throws Exception {
+        ProducerRegistry.Owner owner = name -> {};
+        publish(producers, owner, 1);
+        assertThatThrownBy(() -> publish(producers, owner, 3)).hasMessageContaining("expected sequence number 2");
+        expireIdleWriters();
+        assertThat(publish(new ProducerRegistry(client, context, 1 << 20), name -> {}, 2))
+                .isTrue();
+
+        assertThatThrownBy(() -> publish(producers, owner, 2)).hasStackTraceContaining("taken over");
+    }
+
+    @Test
+    @Tag("long")
+    void chargesNewWritersForTheirSegmentsInAdvance() throws Exception {
+        StreamName wide = new StreamName("s", "wide");
+        client.administration()
+                .createStream(wide, StreamConfiguration.fixed(600))
+                .ignoreElement()
+                .blockingAwait();
+        ByteBudget budget = new ByteBudget(4 << 20);
+        ProducerRegistry shared = new ProducerRegistry(client, context, 1 << 20, budget, 1 << 20);
+        // Leaves room for two writers of unknown size, but not for one with all these segments.
+        long held = (2 << 20) - 2 * GatewayPublisher.SLOW_WRITE_BYTES;
+        budget.shareOf(ANN).reserve(held);
+        List<Future<List<WriteResult>>> writes = callOnContext(() -> Future.succeededFuture(IntStream.range(0, 2)
+                .mapToObj(i -> send(shared, ANN, new ProducerRegistry.Name(wide, "_p" + i), 1))
+                .toList()));
+
+        callOnContext(() -> writes.get(0));
+        eventually(() -> budget.isContended() || writes.get(1).isComplete());
+        assertThat(writes.get(1).isComplete()).isFalse();
+
+        callOnContext(() -> {
+            budget.shareOf(ANN).release(held);
+            return writes.get(1);
+        });
     }
 
     @Test

@@ -1,11 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.publish;
 
+import io.headrace.codecs.flow.ByteBudget;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -26,6 +28,11 @@ public final class ProducerDispatcher {
     /** Returns a dispatcher to the same registry for another instance. */
     public ProducerDispatcher forLoop(Context loop) {
         return new ProducerDispatcher(registry, registryLoop, loop);
+    }
+
+    /** Passes the description and the budget of the active writers to a monitor. */
+    public void reportTo(BiConsumer<String, ByteBudget> monitor) {
+        monitor.accept("active producers", registry.activeBudget());
     }
 
     /** Runs an operation on the registry's event loop. The result, or what it throws, arrives on the caller's. */

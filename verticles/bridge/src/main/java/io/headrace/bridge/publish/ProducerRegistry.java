@@ -2,6 +2,7 @@
 package io.headrace.bridge.publish;
 
 import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
@@ -91,6 +92,9 @@ public final class ProducerRegistry {
         /** The highest sequence number that the owner has seen stored or has submitted. */
         long last;
 
+        /** Like {@link #last}, without the calls that are in flight or were rejected. */
+        long settled;
+
         /** The number of writers opened so far, which identifies the current one. */
         long writers;
 
@@ -101,7 +105,11 @@ public final class ProducerRegistry {
         @Nullable
         WriterReservation reservation;
 
-        /** The estimated size of the latest writer that has sent an event, or 0 if none has. */
+        /** The number of segments, if another producer has needed it while this one was unmeasured. */
+        @Nullable
+        Future<Integer> segmentLookup;
+
+        /** The estimated size of a writer that sends events, or 0 if it is unknown. */
         long writerBytes;
 
         /** The charge to the cache while the writer is idle. */
@@ -123,8 +131,15 @@ public final class ProducerRegistry {
             }
         }
 
+        /** @param sequence the highest number that an ended call may have stored or has seen stored, or 0 */
+        void settle(long sequence) {
+            settled = Math.max(settled, sequence);
+            last = inFlight == 0 ? settled : Math.max(last, settled);
+        }
+
         void forgetSequence() {
             last = 0;
+            settled = 0;
             confirmedBy = 0;
         }
 
@@ -154,6 +169,9 @@ public final class ProducerRegistry {
     /** The producers that have no calls in flight and have not been evicted since, least recently used first. */
     private final Map<Name, ProducerState> idle = new LinkedHashMap<>();
 
+    /** For each stream, the active producer that was admitted without a known size, if any. */
+    private final Map<StreamName, ProducerState> unmeasured = new HashMap<>();
+
     private final ByteBudget activeBudget;
     private final long maxIdleBytes;
     private long idleBytes;
@@ -182,7 +200,7 @@ public final class ProducerRegistry {
         return withWriter(name, state, owner.budgetOwner(), owner.creator(), NumberedWriter::last)
                 .map(last -> {
                     if (state.owner == owner) {
-                        state.last = Math.max(state.last, last);
+                        state.settle(last);
                         state.confirm();
                     }
                     return last;
@@ -220,6 +238,17 @@ public final class ProducerRegistry {
         state.last = Math.max(submitted, first + count - 1);
         Future<List<WriteResult>> written = withWriter(name, state, owner.budgetOwner(), owner.creator(), operation);
         boolean isReopened = state.confirmedBy != 0 && state.confirmedBy != state.writers;
+        written.onComplete(done -> {
+            if (state.owner == owner) {
+                // A call that fails with a status has not reached the stream.
+                Throwable cause = done.cause();
+                boolean isVoid = done.failed()
+                        && (isRejection(cause)
+                                || cause instanceof ProblemException
+                                || cause instanceof NotFoundException);
+                state.settle(isVoid ? 0 : first + count - 1);
+            }
+        });
         return written.compose(results -> {
             List<Boolean> areDuplicates =
                     results.stream().map(WriteResult::isDuplicate).toList();
@@ -320,17 +349,50 @@ public final class ProducerRegistry {
             if (idle.remove(name) != null) {
                 idleBytes -= state.cachedBytes;
             }
-            reservation = new WriterReservation(context.owner(), activeBudget, caller, state.activeBytes());
+            reservation =
+                    new WriterReservation(context.owner(), activeBudget, caller, estimateSize(name.stream, state));
             state.reservation = reservation;
         }
         return reservation;
     }
 
+    /**
+     * One writer per stream may open without a known size, which spares most streams a lookup. The writers that follow meanwhile share one.
+     */
+    private Future<Long> estimateSize(StreamName stream, ProducerState state) {
+        ProducerState first = state.writerBytes > 0 ? null : unmeasured.putIfAbsent(stream, state);
+        if (first == null) {
+            return Future.succeededFuture(state.activeBytes());
+        }
+        Future<Integer> lookup = first.segmentLookup;
+        if (lookup == null) {
+            // The writers report a failure themselves, or create the stream.
+            lookup = RxFutureAdapter.toFuture(
+                    context,
+                    client.administration()
+                            .currentSegments(stream)
+                            .map(List::size)
+                            .onErrorReturnItem(0));
+            first.segmentLookup = lookup;
+        }
+        return lookup.map(segments -> {
+            state.writerBytes = segments == 0 ? 0 : sizeOf(stream, segments);
+            return state.activeBytes();
+        });
+    }
+
+    private static long sizeOf(StreamName stream, int segments) {
+        return PRODUCER_BYTES + WriterCache.estimateBytes(stream, segments);
+    }
+
     private void endCall(Name name, ProducerState state, WriterReservation reservation, NumberedWriter<byte[]> writer) {
         int segments = writer.segmentCount();
-        long bytes = PRODUCER_BYTES + WriterCache.estimateBytes(name.stream, segments);
+        long bytes = sizeOf(name.stream, segments);
         if (segments > 0) {
             state.writerBytes = bytes;
+        }
+        if ((segments > 0 || state.inFlight == 1) && unmeasured.remove(name.stream, state)) {
+            state.segmentLookup = null;
         }
         if (--state.inFlight > 0) {
             reservation.resize(state.activeBytes());
@@ -369,10 +431,7 @@ public final class ProducerRegistry {
      */
     private static void onWriterFailure(
             Name name, ProducerState state, NumberedWriter<byte[]> writer, Throwable failure) {
-        if (failure instanceof OutOfSequenceException
-                || failure instanceof OverloadedException
-                || failure instanceof IllegalArgumentException
-                || state.writer != writer) {
+        if (isRejection(failure) || state.writer != writer) {
             return;
         }
         state.writer = null;
@@ -384,6 +443,18 @@ public final class ProducerRegistry {
             state.owner.onTakenOver(name);
             state.owner = null;
         }
+    }
+
+    /** Returns whether a call has stored nothing and left its writer usable. */
+    private static boolean isRejection(Throwable failure) {
+        return failure instanceof OutOfSequenceException
+                || failure instanceof OverloadedException
+                || failure instanceof IllegalArgumentException;
+    }
+
+    /** Returns the memory of the writers with calls in flight. Other threads may read its usage. */
+    ByteBudget activeBudget() {
+        return activeBudget;
     }
 
     /** Releases the producers of a closed connection. */

@@ -16,10 +16,14 @@ final class WriterReservation {
     private final ByteBudget share;
     private long bytes;
 
-    /** Queues for the owner's turn. */
-    WriterReservation(Vertx vertx, ByteBudget budget, BudgetOwner owner, long size) {
+    /** @param size the bytes for which to queue in the owner's turn; must not fail */
+    WriterReservation(Vertx vertx, ByteBudget budget, BudgetOwner owner, Future<Long> size) {
         this.share = budget.shareOf(owner);
-        this.bytes = Math.min(size, budget.maxRequest());
+        size.onSuccess(known -> enqueue(vertx, owner, known));
+    }
+
+    private void enqueue(Vertx vertx, BudgetOwner owner, long size) {
+        bytes = Math.min(size, share.maxRequest());
         Runnable grant = granted::complete;
         share.reserve(bytes, grant);
         if (!granted.future().isComplete()) {
@@ -29,7 +33,7 @@ final class WriterReservation {
                     granted.fail(new ProblemException(
                             429,
                             owner + " has used its share of the node's memory for active producers ("
-                                    + (share.inFlight() >> 10) + " of " + (budget.limit() >> 10)
+                                    + (share.inFlight() >> 10) + " of " + (share.limit() >> 10)
                                     + " KiB); retry with fewer producers"));
                 }
             });

@@ -112,6 +112,7 @@ public final class DataApi implements SocketEnvironment {
         this.responses = new UnsentBytesLimiter(
                 owners.register("pages and table values", new ByteBudget(options.maxBytesInFlight())));
         this.producers = node.producers(client, context);
+        producers.reportTo(owners::register);
         this.memberships = new PeerMembershipManager(client, context, largeEvents, state);
         this.budget = owners.register("appends and updates", new ByteBudget(options.maxBytesInFlight()));
         this.receiveBudget =
