@@ -154,13 +154,14 @@ class StreamsScalabilityTest {
         rig.snapshot();
         rig.execute(new StreamCommand.GetHead(S.mark()));
         // Deleting the stream also deletes its mark stream, so two names are evicted.
+        // The first could have been an earlier stream of this name, so this name keeps at least its number.
         rig.execute(new StreamCommand.SealStream(S));
         rig.execute(new StreamCommand.DeleteStream(S));
         assertThat(rig.rows(Row.RetiredRow.class))
                 .hasSize(1 + RetiredSegmentNumbers.MAX_NAMES)
                 .startsWith(new Row.RetiredRow(RetiredSegmentNumbers.EVICTED, 7))
-                .endsWith(new Row.RetiredRow(S, 1));
-        assertThat(firstSegments(rig, "gone0", "gone2", "a", "new")).containsExactly("7@0", "3@0", "1@0", "7@0");
+                .endsWith(new Row.RetiredRow(S, 3));
+        assertThat(firstSegments(rig, "gone0", "gone2", "a", "new")).containsExactly("7@0", "3@0", "3@0", "7@0");
         rig.crash();
         assertThat(firstSegments(rig, "gone1", "gone3", "newer")).containsExactly("7@0", "3@0", "7@0");
         rig.snapshot();
