@@ -597,7 +597,7 @@
         <!-- These tests spend more of their time waiting. -->
         <test.jvms>3</test.jvms>
         <test.prepare.skip>${skipTests}</test.prepare.skip>
-        <test.tags>(long &amp; !smoke &amp; !soak) | scaled</test.tags>
+        <test.tags>((long &amp; !smoke) | scaled) &amp; !soak</test.tags>
       </properties>
     </profile>
     <!-- With -Dtest, the named tests run even if they are tagged "long". -->
