@@ -54,7 +54,9 @@ final class SegmentOperator extends SegmentClient {
             }
             case 3 -> {
                 boolean hasNoWriters = lane.writers.stream().allMatch(writer -> writer.segmentIndex() > index);
-                if (world.allowsDeletion && hasNoWriters && lane.openTransactions == 0) {
+                // If the reply to its seal was lost, the newest segment has no writers, but is the target of new
+                // transactions.
+                if (world.allowsDeletion && hasNoWriters && lane.openTransactions == 0 && index < lane.newest) {
                     step(new SegmentCommand.Delete(segment), reply -> {});
                 }
             }

@@ -7,6 +7,7 @@ import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SegmentsSimulationTest {
@@ -25,6 +26,13 @@ class SegmentsSimulationTest {
         });
         seeds.assertCoverage(() -> assertThat(operationCounts)
                 .containsKeys("identity", "create", "write", "put", "read", "seal", "list", "merge", "delete"));
+    }
+
+    @Test
+    @Tag("long")
+    void completesTransactionsAfterLostReplyToSeal() {
+        SimulationRunner.runWithLeakCheck(
+                () -> SegmentsSimulation.tiered(278467214556368L).run());
     }
 
     @Test
