@@ -3,6 +3,8 @@ package io.headrace.tiering;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -33,19 +35,22 @@ final class ChunkNameTest {
     }
 
     @Test
+    @Seeded
     void roundTripsRandomSegments() {
-        Random random = new Random(1);
-        for (int i = 0; i < 2_000; i++) {
-            String segment = random.ints(1 + random.nextInt(15), 0, i % 2 == 0 ? 128 : 0x11000)
-                    .filter(c -> c != '/' && (c < 0xD800 || c > 0xDFFF))
-                    .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
-                    .toString();
-            if (!segment.isEmpty()) {
-                String escaped = ChunkName.of(segment).path();
-                assertThat(escaped).matches("[A-Za-z0-9_%-][A-Za-z0-9._%-]*");
-                assertThat(ChunkName.unescape(escaped)).isEqualTo(segment);
+        Seeds.run(1, 1, seed -> {
+            Random random = new Random(seed);
+            for (int i = 0; i < 2_000; i++) {
+                String segment = random.ints(1 + random.nextInt(15), 0, i % 2 == 0 ? 128 : 0x11000)
+                        .filter(c -> c != '/' && (c < 0xD800 || c > 0xDFFF))
+                        .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                        .toString();
+                if (!segment.isEmpty()) {
+                    String escaped = ChunkName.of(segment).path();
+                    assertThat(escaped).matches("[A-Za-z0-9_%-][A-Za-z0-9._%-]*");
+                    assertThat(ChunkName.unescape(escaped)).isEqualTo(segment);
+                }
             }
-        }
+        });
     }
 
     @Test

@@ -4,6 +4,8 @@ package io.headrace.codecs.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -158,25 +160,29 @@ final class ByteBudgetTest {
     }
 
     @Test
+    @Seeded
     void grantsRandomRequestsInOrderWithinLimit() {
-        Random random = new Random(7);
-        Deque<Integer> held = new ArrayDeque<>();
-        List<Integer> served = new ArrayList<>();
-        int requested = 0;
-        while (served.size() < 10_000) {
-            if (requested < 10_000 && random.nextBoolean()) {
-                int number = requested++;
-                int bytes = random.nextInt(101);
-                budget.reserve(bytes, () -> {
-                    served.add(number);
-                    held.add(bytes);
-                });
-            } else if (!held.isEmpty()) {
-                budget.release(held.remove());
+        Seeds.run(1, 1, seed -> {
+            Random random = new Random(seed);
+            Deque<Integer> held = new ArrayDeque<>();
+            List<Integer> served = new ArrayList<>();
+            int requested = 0;
+            while (served.size() < 10_000) {
+                if (requested < 10_000 && random.nextBoolean()) {
+                    int number = requested++;
+                    int bytes = random.nextInt(101);
+                    budget.reserve(bytes, () -> {
+                        served.add(number);
+                        held.add(bytes);
+                    });
+                } else if (!held.isEmpty()) {
+                    budget.release(held.remove());
+                }
+                assertThat(held.stream().mapToInt(Integer::intValue).sum()).isLessThanOrEqualTo(100);
             }
-            assertThat(held.stream().mapToInt(Integer::intValue).sum()).isLessThanOrEqualTo(100);
-        }
-        assertThat(served).isEqualTo(IntStream.range(0, 10_000).boxed().toList());
+            assertThat(served).isEqualTo(IntStream.range(0, 10_000).boxed().toList());
+            held.forEach(budget::release);
+        });
     }
 
     @Test

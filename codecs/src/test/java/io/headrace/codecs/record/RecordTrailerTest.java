@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.record.RecordTrailer.Decoded;
 import io.headrace.codecs.record.RecordTrailer.Header;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,35 +102,42 @@ final class RecordTrailerTest {
     }
 
     @Test
+    @Seeded
     void roundTripsRandomRecords() {
-        Random random = new Random(1);
-        for (int i = 0; i < 5_000; i++) {
-            RecordTrailer trailer = randomTrailer(random);
-            byte[] value = trailer.isTombstone() ? EMPTY : Integer.toString(i).getBytes(UTF_8);
-            assertThat(RecordTrailer.decode(concat(value, trailer.encode())))
-                    .isEqualTo(new Decoded(ByteBuffer.wrap(value), trailer));
-        }
+        Seeds.run(1, 1, seed -> {
+            Random random = new Random(seed);
+            for (int i = 0; i < 5_000; i++) {
+                RecordTrailer trailer = randomTrailer(random);
+                byte[] value =
+                        trailer.isTombstone() ? EMPTY : Integer.toString(i).getBytes(UTF_8);
+                assertThat(RecordTrailer.decode(concat(value, trailer.encode())))
+                        .isEqualTo(new Decoded(ByteBuffer.wrap(value), trailer));
+            }
+        });
     }
 
     /** The checksum is recomputed after each mutation, so that the parser is reached. */
     @Test
+    @Seeded
     void neverThrowsOnMutatedMetadata() {
-        Random random = new Random(2);
-        int rejected = 0;
-        for (int i = 0; i < 50_000; i++) {
-            byte[] encoded = randomTrailer(random).encode();
-            byte[] metadata = Arrays.copyOf(encoded, Math.max(1, encoded.length - 12 - random.nextInt(3)));
-            metadata[random.nextInt(metadata.length)] = (byte) random.nextInt();
-            Decoded decoded = RecordTrailer.decode(withFooter(metadata));
-            if (decoded == null) {
-                rejected++;
-            } else {
-                assertThat(RecordTrailer.decode(
-                                ByteBuffer.wrap(decoded.trailer().encode())))
-                        .isEqualTo(decoded);
+        Seeds.run(1, 1, seed -> {
+            Random random = new Random(seed);
+            int rejected = 0;
+            for (int i = 0; i < 50_000; i++) {
+                byte[] encoded = randomTrailer(random).encode();
+                byte[] metadata = Arrays.copyOf(encoded, Math.max(1, encoded.length - 12 - random.nextInt(3)));
+                metadata[random.nextInt(metadata.length)] = (byte) random.nextInt();
+                Decoded decoded = RecordTrailer.decode(withFooter(metadata));
+                if (decoded == null) {
+                    rejected++;
+                } else {
+                    assertThat(RecordTrailer.decode(
+                                    ByteBuffer.wrap(decoded.trailer().encode())))
+                            .isEqualTo(decoded);
+                }
             }
-        }
-        assertThat(rejected).isBetween(1_000, 49_000);
+            assertThat(rejected).isBetween(1_000, 49_000);
+        });
     }
 
     private static ByteBuffer withFooter(byte[] metadata) {

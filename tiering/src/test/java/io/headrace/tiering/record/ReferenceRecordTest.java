@@ -3,6 +3,8 @@ package io.headrace.tiering.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.tiering.ChunkName;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -62,30 +64,34 @@ class ReferenceRecordTest {
     }
 
     @Test
+    @Seeded
     void acceptsOnlyConsistentRecordsAmongRandomOnesWithValidChecksums() {
-        int[] values = {0, 1, 2, 100, -1, RecordFormat.BLOCK_BYTES - 1, Integer.MAX_VALUE, Integer.MIN_VALUE};
-        Random random = new Random(1);
-        int accepted = 0;
-        for (int i = 0; i < 10_000; i++) {
-            ByteBuf body = Unpooled.copyInt(random.ints(1 + random.nextInt(12), 0, values.length)
-                    .map(index -> values[index])
-                    .toArray());
-            long offset = values[random.nextInt(values.length)];
-            for (RangeReference range : decodeReferences(encode(RecordFormat.REFERENCES, offset, body))) {
-                assertThat(range.position()).isNotNegative();
-                assertThat(range.length()).isPositive();
-                assertThat((range.end() - 1) / RecordFormat.BLOCK_BYTES).isEqualTo(offset / RecordFormat.BLOCK_BYTES);
-                accepted++;
+        Seeds.run(1, 1, seed -> {
+            int[] values = {0, 1, 2, 100, -1, RecordFormat.BLOCK_BYTES - 1, Integer.MAX_VALUE, Integer.MIN_VALUE};
+            Random random = new Random(seed);
+            int accepted = 0;
+            for (int i = 0; i < 10_000; i++) {
+                ByteBuf body = Unpooled.copyInt(random.ints(1 + random.nextInt(12), 0, values.length)
+                        .map(index -> values[index])
+                        .toArray());
+                long offset = values[random.nextInt(values.length)];
+                for (RangeReference range : decodeReferences(encode(RecordFormat.REFERENCES, offset, body))) {
+                    assertThat(range.position()).isNotNegative();
+                    assertThat(range.length()).isPositive();
+                    assertThat((range.end() - 1) / RecordFormat.BLOCK_BYTES)
+                            .isEqualTo(offset / RecordFormat.BLOCK_BYTES);
+                    accepted++;
+                }
+                BlockIndex.Contents contents =
+                        BlockIndex.decode(format, encode(RecordFormat.CONTENTS_WITH_USAGE, offset, body), 0);
+                if (contents != null) {
+                    assertThat(contents.index().encode(format, contents.usage()).readableBytes())
+                            .isEqualTo(RecordFormat.HEADER_BYTES + body.readableBytes());
+                }
+                body.release();
             }
-            BlockIndex.Contents contents =
-                    BlockIndex.decode(format, encode(RecordFormat.CONTENTS_WITH_USAGE, offset, body), 0);
-            if (contents != null) {
-                assertThat(contents.index().encode(format, contents.usage()).readableBytes())
-                        .isEqualTo(RecordFormat.HEADER_BYTES + body.readableBytes());
-            }
-            body.release();
-        }
-        assertThat(accepted).isPositive();
+            assertThat(accepted).isPositive();
+        });
     }
 
     private ByteBuf encode(int type, long offset, ByteBuf body) {

@@ -3,6 +3,8 @@ package io.headrace.verticles.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -19,45 +21,48 @@ final class WireReceiveBufferTest {
     private final RetainedBuffers retained = new RetainedBuffers();
 
     @Test
+    @Seeded
     void preservesDataUnderRandomFragmentation() {
-        Random random = new Random(11);
-        byte[] all = new byte[1 << 20];
-        random.nextBytes(all);
-        List<ByteBuf> reads = new ArrayList<>();
-        int in = 0;
-        int out = 0;
-        while (out < all.length) {
-            int arriving = Math.min(all.length - in, random.nextInt(random.nextBoolean() ? 10 : 20_000));
-            reads.add(Unpooled.buffer(arriving + random.nextInt(10_000)).writeBytes(all, in, arriving));
-            received.add(reads.get(reads.size() - 1), random.nextInt(4) > 0);
-            in += arriving;
-            while (received.readableBytes() >= Integer.BYTES && random.nextInt(4) > 0) {
-                int offset = random.nextInt(received.readableBytes() - Integer.BYTES + 1);
-                assertThat(received.getInt(offset))
-                        .isEqualTo(Unpooled.wrappedBuffer(all).getInt(out + offset));
-                if (received.readableBytes() - offset >= Long.BYTES) {
-                    assertThat(received.getLong(offset))
-                            .isEqualTo(Unpooled.wrappedBuffer(all).getLong(out + offset));
+        Seeds.run(1, 1, seed -> {
+            Random random = new Random(seed);
+            byte[] all = new byte[1 << 20];
+            random.nextBytes(all);
+            List<ByteBuf> reads = new ArrayList<>();
+            int in = 0;
+            int out = 0;
+            while (out < all.length) {
+                int arriving = Math.min(all.length - in, random.nextInt(random.nextBoolean() ? 10 : 20_000));
+                reads.add(Unpooled.buffer(arriving + random.nextInt(10_000)).writeBytes(all, in, arriving));
+                received.add(reads.get(reads.size() - 1), random.nextInt(4) > 0);
+                in += arriving;
+                while (received.readableBytes() >= Integer.BYTES && random.nextInt(4) > 0) {
+                    int offset = random.nextInt(received.readableBytes() - Integer.BYTES + 1);
+                    assertThat(received.getInt(offset))
+                            .isEqualTo(Unpooled.wrappedBuffer(all).getInt(out + offset));
+                    if (received.readableBytes() - offset >= Long.BYTES) {
+                        assertThat(received.getLong(offset))
+                                .isEqualTo(Unpooled.wrappedBuffer(all).getLong(out + offset));
+                    }
+                    int size = random.nextInt(received.readableBytes() + 1);
+                    if (random.nextInt(5) == 0) {
+                        received.skip(size);
+                    } else {
+                        ByteBuf taken = received.take(size, random.nextBoolean() ? retained : null);
+                        received.compact();
+                        assertThat(ByteBufUtil.getBytes(taken)).isEqualTo(Arrays.copyOfRange(all, out, out + size));
+                        retained.release();
+                    }
+                    out += size;
                 }
-                int size = random.nextInt(received.readableBytes() + 1);
-                if (random.nextInt(5) == 0) {
-                    received.skip(size);
-                } else {
-                    ByteBuf taken = received.take(size, random.nextBoolean() ? retained : null);
-                    received.compact();
-                    assertThat(ByteBufUtil.getBytes(taken)).isEqualTo(Arrays.copyOfRange(all, out, out + size));
-                    retained.release();
+                received.compact();
+                assertThat(received.readableBytes()).isEqualTo(in - out);
+                if (in == all.length) {
+                    received.skip(received.readableBytes());
+                    out = in;
                 }
-                out += size;
             }
-            received.compact();
-            assertThat(received.readableBytes()).isEqualTo(in - out);
-            if (in == all.length) {
-                received.skip(received.readableBytes());
-                out = in;
-            }
-        }
-        assertThat(reads).allMatch(read -> read.refCnt() == 0);
+            assertThat(reads).allMatch(read -> read.refCnt() == 0);
+        });
     }
 
     private ByteBuf read(int size, boolean canRetain) {
