@@ -210,6 +210,14 @@ class RecordFormatTest {
                 .isEqualTo(TIER_RECORD_BYTES.lines().toList());
     }
 
+    /** Nothing writes this record any more, but the logs of version 0.4.0 have it. */
+    @Test
+    void replaysLabelsEnabledRecordOfPreviousRelease() {
+        assertThat(hex(SegmentRecord.CODEC.record(new TierRecord.LabelsEnabled())))
+                .isEqualTo("51 01");
+        checkSegments(replay(RECORD_BYTES, "51 01\n"));
+    }
+
     @Test
     void encodesChecksumAndDamageRecords() {
         assertThat(hex(SegmentRecord.CODEC.record(new TierRecord.ChecksumsEnabled(9))))
