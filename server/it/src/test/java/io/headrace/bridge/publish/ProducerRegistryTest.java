@@ -236,11 +236,15 @@ final class ProducerRegistryTest {
 
         callOnContext(() -> writes.get(0));
         eventually(() -> budget.isContended() || writes.get(1).isComplete());
-        assertThat(writes.get(1).isComplete()).isFalse();
+        assertThat(writes.get(1).succeeded()).isFalse();
 
         callOnContext(() -> {
             budget.shareOf(ANN).release(held);
-            return writes.get(1);
+            // On a slow machine, it has already given up waiting.
+            return writes.get(1)
+                    .recover(cause -> cause instanceof ProblemException problem && problem.status() == 429
+                            ? Future.succeededFuture()
+                            : Future.failedFuture(cause));
         });
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -34,8 +35,15 @@ record TicketClient(String address) {
     }
 
     void deleteStream(String name) throws Exception {
-        send("admin", "PUT", "/v1/scopes/s/streams/" + name + "/state", "{'streamState':'SEALED'}");
-        send("admin", "DELETE", "/v1/scopes/s/streams/" + name, "");
+        // During a failover, either request can time out with an unknown outcome.
+        String path = "/v1/scopes/s/streams/" + name;
+        eventually(
+                "the stream is deleted",
+                () -> {
+                    send("admin", "PUT", path + "/state", "{'streamState':'SEALED'}");
+                    return send("admin", "DELETE", path, "").statusCode();
+                },
+                status -> status < 300 || status == 404);
     }
 
     HttpResponse<String> issue(String issuer, String subject, String stream) throws Exception {
