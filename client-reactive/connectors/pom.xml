@@ -82,6 +82,7 @@
       <plugins>
         <plugin>
           <!-- Connectors are shaded because they run alongside other versions of the same libraries. -->
+          <!-- Every build does this, so that "mvn package" never yields a jar of the same name that fails in a job. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
           <executions>

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Frees journal files, oldest first. Runs on the background thread, which may block.
  *
  * <p>Above three quarters of the budget, the cleaner signals owners to move their data out of the oldest files and to
- * truncate their logs. If the journal still exceeds its budget, for example without long-term storage, it copies the
+ * truncate their logs. If the journal still exceeds its budget, for example during a storage outage, it copies the
  * live frames of idle partitions forward if they are small relative to the space freed.
  */
 final class JournalCleaner {
