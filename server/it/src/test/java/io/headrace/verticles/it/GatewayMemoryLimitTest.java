@@ -20,6 +20,7 @@ import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.data.DataApi;
+import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
@@ -62,6 +63,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     private final Vertx vertx = Vertx.vertx();
     private HeadraceClient client;
     private String authority;
+    private OwnerMonitor owners;
 
     /** Connections to the test's HTTP server, in accept order. */
     private final List<Channel> connections = new CopyOnWriteArrayList<>();
@@ -77,7 +79,9 @@ final class GatewayMemoryLimitTest extends GatewayTest {
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            DataApi.mount(new ApiRouter(router, vertx, AccessService.OPEN), vertx, client, options);
+            ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
+            owners = api.owners();
+            DataApi.mount(api, vertx, client, options);
             vertx.createHttpServer(new HttpServerOptions()
                             .setHttp2ClearTextEnabled(false)
                             .setSendBufferSize(BUFFER_BYTES)
@@ -121,6 +125,34 @@ final class GatewayMemoryLimitTest extends GatewayTest {
                 }
                 assertThat(peer.nextJson().getString("id")).isEqualTo("e");
             }
+        }
+    }
+
+    @Test
+    void keepsProducerWithNewSocketWhenEventOfClosedOneGetsCapacity() throws Exception {
+        createStream("a", 1);
+        int eventBytes = BUDGET_BYTES / 3;
+        URI uri = URI.create("ws://" + authority + "/v1/socket");
+        JsonObject query = message("producer", "q").put("stream", scope + "/a").put("producer", "p");
+        JsonObject publish = query.copy().put("op", "publish").put("text", "x".repeat(eventBytes));
+        try (TestWebSocketPeer closed = new TestWebSocketPeer(true, TestWebSocketPeer.JSON, uri);
+                TestWebSocketPeer resumed = new TestWebSocketPeer(true, TestWebSocketPeer.JSON, uri)) {
+            assertThat(closed.send(query).nextJson().getLong("last")).isZero();
+            server.pause();
+            try {
+                closed.send(publish.put("sequence", 1)).send(publish.put("sequence", 2));
+                eventually("the second event waits for capacity", owners::largestOwners, all -> all.stream()
+                        .anyMatch(usage -> usage.bytesHeld() > 2L * eventBytes));
+                connections.get(0).close().sync();
+                assertThat(resumed.send(query).send(message("ping", "p")).next())
+                        .contains("pong");
+            } finally {
+                server.resume();
+            }
+
+            long next = resumed.nextJson().getLong("last") + 1;
+            assertThat(resumed.send(publish.put("sequence", next)).nextJson())
+                    .isEqualTo(message("published", "q").put("sequence", next));
         }
     }
 

@@ -73,6 +73,8 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     /** Claimed producers that another connection has taken over. Updated on the registry's event loop. */
     private final Set<Name> takenOver = ConcurrentHashMap.newKeySet();
 
+    private boolean isClosed;
+
     public SocketPublishHandler(
             SocketPeer peer,
             SocketAccessFilter access,
@@ -204,6 +206,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
 
     /** Checks ownership on the registry's event loop, so that a queued call cannot take a producer back. */
     private <T> Future<T> asOwner(Name name, Function<ProducerRegistry, Future<T>> operation) {
+        if (isClosed) {
+            // The event has waited for capacity, and the client may have resumed on another connection.
+            return Future.failedFuture(ProblemException.badRequest("connection was closed"));
+        }
         return producers.call(registry ->
                 takenOver.contains(name) ? Future.failedFuture(name.takenOver()) : operation.apply(registry));
     }
@@ -343,6 +349,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     /** Releases transactions and producers after the connection has closed. */
     void close() {
         startCollected();
+        isClosed = true;
         transactions.close();
         producers.releaseAll(this, claimed.keySet());
         claimed.values().forEach(MemoryLimiter.Reservation::release);
