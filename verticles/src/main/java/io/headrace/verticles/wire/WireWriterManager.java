@@ -103,10 +103,11 @@ final class WireWriterManager {
         deferred.resume(setup.writerId()); // submits any earlier setup for this writer
         writers.put(setup.writerId(), writer);
         deferred.submitOrDefer(
-                setup.writerId(), writer.partition(), connection.frameBytes(), () -> bind(writer, setup));
+                setup.writerId(), writer.partition(), connection.frameBytes(), () -> bind(writer, false));
     }
 
-    private void bind(WireWriterSession writer, AppendCommand.SetupAppend setup) {
+    private void bind(WireWriterSession writer, boolean isRetry) {
+        AppendCommand.SetupAppend setup = writer.setup();
         UUID id = setup.writerId();
         String segment = setup.segment();
         if (!writer.mayAppend()) {
@@ -133,7 +134,7 @@ final class WireWriterManager {
                     @Override
                     void sendRejection(SegmentReply.Rejection rejection) {
                         if (rejection instanceof SegmentReply.Mirrored) {
-                            awaitRelease(writer);
+                            awaitRelease(writer, isRetry);
                         } else {
                             super.sendRejection(rejection);
                         }
@@ -145,8 +146,9 @@ final class WireWriterManager {
      * Withholds the setup reply until the segment is released. A client waits for the reply as long as the connection
      * is open, but gives up after a few rejections.
      */
-    private void awaitRelease(WireWriterSession writer) {
-        if (waiting.add(writer)) {
+    private void awaitRelease(WireWriterSession writer, boolean isRetry) {
+        waiting.add(writer);
+        if (!isRetry) {
             node.log()
                     .warn(
                             "Writer from {} is blocked because segment {} is mirrored; run \"headrace"
@@ -164,8 +166,12 @@ final class WireWriterManager {
             return;
         }
         lastRetryNanos = now;
-        waiting.removeIf(writer -> writers.get(writer.setup().writerId()) != writer);
-        waiting.forEach(writer -> bind(writer, writer.setup()));
+        List<WireWriterSession> due = waiting.stream()
+                .filter(writer -> writers.get(writer.setup().writerId()) == writer)
+                .toList();
+        // Only another rejection queues a writer again. A repeated setup would take it back from a newer connection.
+        waiting.clear();
+        due.forEach(writer -> bind(writer, true));
     }
 
     /**

@@ -10,7 +10,10 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentsMachine;
+import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
+import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
 import io.headrace.testkit.log.InMemoryLogStore;
@@ -25,6 +28,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +49,12 @@ final class TestStore implements AutoCloseable {
 
     /** Counts the ticks of the first Vert.x timer, which has ID 0. */
     final LongAdder ticks = new LongAdder();
+
+    /** The reply to every lookup of a stream's format. */
+    volatile StreamReply formatReply = new StreamReply.Configuration(
+            new StreamName("s", "t"),
+            StreamConfiguration.of(ScalingPolicy.fixed(1)),
+            new StreamReply.Identity(new UUID(0, 1), 0));
 
     private final Vertx vertx;
     private final long timer;
@@ -76,8 +86,7 @@ final class TestStore implements AutoCloseable {
             partitions.setLocal(i, host.open(name(i), factory, PartitionRouter::estimateBytes));
         }
         PartitionRouter<StreamCommand, StreamReply> streams = PartitionRouter.ofScopes(PartitionRouter.evenTable(1));
-        streams.setRemoteTransport((partition, command, replyTo) ->
-                replyTo.reply(new StreamReply.Failed(StreamReply.Code.NOT_FOUND, "the store has no streams")));
+        streams.setRemoteTransport((partition, command, replyTo) -> replyTo.reply(formatReply));
         node = new WireNode(partitions, streams, requestBytes, options, access, ListenerTls.OFF);
         Queue<WireVerticle> verticles = new ConcurrentLinkedQueue<>();
         Supplier<WireVerticle> next = () -> {
@@ -101,19 +110,24 @@ final class TestStore implements AutoCloseable {
 
     /** Creates a segment directly on its partition, as the controller does. */
     void create(String segment) {
-        CompletableFuture<SegmentReply> created = new CompletableFuture<>();
-        partitions.submit(segment, new SegmentCommand.Create(segment, 0, 0, 0), new ReplyTo<>() {
+        execute(new SegmentCommand.Create(segment, 0, 0, 0));
+    }
+
+    /** Executes a command that must succeed. */
+    void execute(SegmentCommand command) {
+        CompletableFuture<SegmentReply> result = new CompletableFuture<>();
+        partitions.submit(command.segment(), command, new ReplyTo<>() {
             @Override
             public void reply(SegmentReply reply) {
-                created.complete(reply);
+                result.complete(reply);
             }
 
             @Override
             public void lost(String reason) {
-                created.completeExceptionally(new AssertionError(reason));
+                result.completeExceptionally(new AssertionError(reason));
             }
         });
-        assertThat(created.join()).isNotInstanceOf(SegmentReply.Rejection.class);
+        assertThat(result.join()).isNotInstanceOf(SegmentReply.Rejection.class);
     }
 
     WireClient connect() {

@@ -18,6 +18,8 @@ import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.headrace.codecs.wire.TableRequest;
 import io.headrace.codecs.wire.WireCommand;
+import io.headrace.engine.segments.SegmentCommand;
+import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.Level;
 import io.headrace.security.Operation;
@@ -221,6 +223,27 @@ final class WireAccessTest {
         client.append(id, 1, 1, EVENT, 1).read(AuthTokenCheckFailed.class);
         client.assertClosed();
         assertThat(access.auditEvents).extracting(AuditEvent::operation).contains("SealSegment", "Append");
+    }
+
+    /** The second writer's wait spans a retry of all waiting writers. */
+    @Test
+    void setsUpWriterOnlyOnceAfterMirrorIsReleased() {
+        access.add("anna", "prn::/scope:s/stream:t,READ_UPDATE");
+        String token = access.token("anna", "s", "t", Level.READ_UPDATE);
+        UUID mirror = new UUID(7, 7);
+        List<String> segments = List.of(SEGMENT, "s/t/1.#epoch.0");
+        for (int i = 0; i < segments.size(); i++) {
+            String segment = segments.get(i);
+            store.execute(new SegmentCommand.CreateMirrored(new SegmentCommand.Create(segment, 0, 0, 0), mirror));
+            client.send(new SetupAppend(i, new UUID(3, i), segment, token));
+            client.send(new GetStreamSegmentInfo(9, segment, token)).read(StreamSegmentInfo.class);
+        }
+
+        for (int i = 0; i < segments.size(); i++) {
+            store.execute(new SegmentCommand.Release(segments.get(i), mirror));
+            assertThat(client.read(AppendSetup.class).requestId()).isEqualTo(i);
+        }
+        client.append(new UUID(3, 0), 1, 1, EVENT, 0).read(DataAppended.class);
     }
 
     /** Revocation also applies to pending reads, which can wait a long time on an idle stream. */
