@@ -135,7 +135,7 @@ final class SegmentRequestHandlers {
                 connection.accessFilter().token(request),
                 decodedBytes(connection, request),
                 format -> {
-                    if (format != Format.VALUES) {
+                    if (format == Format.RECORDS || format == Format.MIRRORED_RECORDS) {
                         String problem = "a stream of records does not allow "
                                 + request.getClass().getSimpleName() + "; " + remedy + " instead";
                         connection.send(RejectionNotice.toReply(request.requestId(), request.segment(), problem));
@@ -189,7 +189,7 @@ final class SegmentRequestHandlers {
                 .toList();
         SegmentCommand.Merge command = new SegmentCommand.Merge(target, source, conditions);
         boolean mayUpdate = connection.accessFilter().mayUpdate(merge);
-        boolean checksEvents = format == Format.RECORDS || !mayUpdate;
+        boolean checksEvents = format.requiresEvents() || !mayUpdate;
         connection.submit(
                 checksEvents
                         ? new InternalSegmentCommand.MergeEvents(command, mayUpdate || format == Format.VALUES)

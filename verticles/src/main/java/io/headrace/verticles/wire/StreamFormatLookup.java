@@ -20,13 +20,21 @@ final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamRepl
         VALUES,
         RECORDS,
         /** Records that the sender mirrors. It must preserve offsets, so it also copies invalid events. Ends with the release. */
-        MIRRORED_RECORDS
+        MIRRORED_RECORDS,
+
+        /** The stream does not exist, but could be created with records before the command reaches its segment. */
+        UNKNOWN;
+
+        boolean requiresEvents() {
+            return this == RECORDS || this == UNKNOWN;
+        }
     }
 
     private final WireConnection connection;
     private final int heldBytes;
     private final Consumer<Format> handler;
     private @Nullable Runnable mirrorQuery;
+    private boolean mayManage;
     private @Nullable StreamReply reply;
     private String lostReason = "";
 
@@ -40,7 +48,9 @@ final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamRepl
         this.handler = handler;
     }
 
-    void start(WireNode node, String segment, boolean mayMirror) {
+    /** @param mayManageSegments whether the sender can create segments that belong to no stream */
+    void start(WireNode node, String segment, boolean mayMirror, boolean mayManageSegments) {
+        mayManage = mayManageSegments;
         SegmentName name = SegmentName.parse(segment).orElse(null);
         if (name == null) {
             handler.accept(Format.VALUES);
@@ -81,7 +91,7 @@ final class StreamFormatLookup extends QueuedReply implements ReplyTo<StreamRepl
         } else if (reply instanceof StreamReply.Mirror found) {
             handler.accept(found.mirror() == null ? Format.RECORDS : Format.MIRRORED_RECORDS);
         } else if (reply instanceof StreamReply.Failed failed && failed.code() == StreamReply.Code.NOT_FOUND) {
-            handler.accept(Format.VALUES);
+            handler.accept(mayManage ? Format.VALUES : Format.UNKNOWN);
         } else {
             connection.fail("cannot look up the format of a stream: " + (reply == null ? lostReason : reply));
         }

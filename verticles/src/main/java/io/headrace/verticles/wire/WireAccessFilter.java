@@ -182,6 +182,10 @@ final class WireAccessFilter {
         return Authorizer.isAllowed(token, Operation.MIRROR_STREAM, segment, connection.nowMillis());
     }
 
+    boolean mayManageSegments(StoreToken token, String segment) {
+        return Authorizer.isAllowed(token, Operation.MANAGE_SEGMENTS, segment, connection.nowMillis());
+    }
+
     private Origin origin() {
         return new Origin(Origin.STORE, String.valueOf(connection.peer().hostAddress()));
     }

@@ -268,7 +268,11 @@ final class WireConnection {
     /** Continues the current command once it is known whether the segment's stream stores records. */
     void lookUpFormat(String segment, StoreToken token, int heldBytes, Consumer<Format> handler) {
         new StreamFormatLookup(this, heldBytes, handler.andThen(format -> batcher.flush()))
-                .start(node, segment, accessFilter().mayMirror(token, segment));
+                .start(
+                        node,
+                        segment,
+                        accessFilter.mayMirror(token, segment),
+                        accessFilter.mayManageSegments(token, segment));
     }
 
     boolean mayRenewSessions() {

@@ -264,7 +264,7 @@ final class WireWriterManager {
                         if (format == Format.VALUES) {
                             writer.markStoresValues();
                         }
-                        if (format == Format.RECORDS) {
+                        if (format.requiresEvents()) {
                             reject(writer, append, problem);
                         } else {
                             submit(writer, append, count);

@@ -11,6 +11,7 @@ import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.FailureReply.AuthTokenCheckFailed;
 import io.headrace.codecs.wire.Request;
+import io.headrace.codecs.wire.SegmentReply.SegmentCreated;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest;
@@ -203,6 +204,27 @@ final class WireAccessTest {
                 .isOne();
         access.revoke("anna", "prn::*");
         assertThat(client.read(AuthTokenCheckFailed.class).errorCode()).isEqualTo(AuthTokenCheckFailed.EXPIRED);
+    }
+
+    /** The segment stands for one that is created, with its stream of records, just after the format was looked up. */
+    @Test
+    void rejectsPartialEventsIfStreamDoesNotExistYet() {
+        store.formatReply = new StreamReply.Failed(StreamReply.Code.NOT_FOUND, "no such stream");
+        store.create(SEGMENT);
+        access.add("anna", "prn::/scope:s/stream:t,READ_UPDATE");
+        String token = access.token("anna", "s", "t", Level.READ_UPDATE);
+        UUID id = UUID.randomUUID();
+
+        String staging = client.send(new SegmentRequest.CreateTransientSegment(1, id, SEGMENT, token))
+                .read(SegmentCreated.class)
+                .segment();
+        client.send(new SetupAppend(2, id, staging, token)).read(AppendSetup.class);
+        client.append(id, 1, 1, EVENT, 2).read(DataAppended.class);
+        client.send(new SegmentRequest.MergeSegments(3, SEGMENT, staging, token, List.of()))
+                .read(AuthTokenCheckFailed.class);
+
+        client.send(new SetupAppend(4, id, SEGMENT, token)).read(AppendSetup.class);
+        client.append(id, 1, 1, EVENT, 4).read(AuthTokenCheckFailed.class);
     }
 
     @Test
