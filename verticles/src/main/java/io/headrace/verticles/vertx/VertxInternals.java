@@ -16,6 +16,7 @@ import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import java.lang.reflect.Field;
+import java.util.concurrent.TimeUnit;
 
 /** Exposes components of a Vert.x instance that have no public accessor. Thread-safe. */
 public final class VertxInternals {
@@ -24,6 +25,14 @@ public final class VertxInternals {
     /** Returns the event loop that runs a context. */
     public static EventLoop eventLoop(Context context) {
         return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /**
+     * Runs a task on a context once its event loop has served its sockets. Netty runs a task that another task has added before
+     * it polls them, but not one that was scheduled.
+     */
+    public static void runAfterPoll(Context context, Runnable task) {
+        var unused = eventLoop(context).schedule(() -> context.runOnContext(v -> task.run()), 0, TimeUnit.MILLISECONDS);
     }
 
     /** Creates a final text frame from UTF-8 that needs no release. The public API would encode a string for each socket. */

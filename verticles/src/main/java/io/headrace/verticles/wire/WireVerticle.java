@@ -13,7 +13,6 @@ import io.vertx.core.net.NetSocket;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Accepts wire protocol connections. Multiple instances share one port, and each serves its connections on its own
@@ -27,7 +26,7 @@ public final class WireVerticle extends VerticleBase {
 
     private final WireNode node;
     private final Set<WireConnection> connections = new HashSet<>();
-    private final LoopWorkLimiter work = new LoopWorkLimiter(this::afterPoll);
+    private final LoopWorkLimiter work = new LoopWorkLimiter(task -> VertxInternals.runAfterPoll(context, task));
     private volatile int port;
 
     public WireVerticle(WireNode node) {
@@ -64,12 +63,6 @@ public final class WireVerticle extends VerticleBase {
         WireConnection connection = new WireConnection(node, context, socket, work, connections::remove);
         connections.add(connection);
         connection.start();
-    }
-
-    /** Netty runs a task that another task has added before it polls sockets, but not one that was scheduled. */
-    private void afterPoll(Runnable task) {
-        var unused = VertxInternals.eventLoop(context)
-                .schedule(() -> context.runOnContext(v -> task.run()), 0, TimeUnit.MILLISECONDS);
     }
 
     private void tick() {

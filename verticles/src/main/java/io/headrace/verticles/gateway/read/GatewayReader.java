@@ -250,10 +250,9 @@ public final class GatewayReader implements FeedEnvironment {
         context.runOnContext(nothing -> task.run());
     }
 
-    /** Netty runs a task that another task has added before it polls sockets, but not one that was scheduled. */
     @Override
     public void yieldThen(Runnable task) {
-        var unused = VertxInternals.eventLoop(context).schedule(() -> execute(task), 0, TimeUnit.MILLISECONDS);
+        VertxInternals.runAfterPoll(context, task);
     }
 
     @Override
