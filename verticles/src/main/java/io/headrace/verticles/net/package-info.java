@@ -15,7 +15,7 @@
  *   <tr><td>{@code WireNode}</td><td>in-flight appends and requests</td><td>connections are paused</td></tr>
  *   <tr><td>{@code WireNode}</td><td>partial frames</td><td>connections are read one at a time; stalled ones are closed</td></tr>
  *   <tr><td>{@code WireNode}</td><td>unsent replies</td><td>reads return less data; stalled connections are closed</td></tr>
- *   <tr><td>{@code BindingTracker}</td><td>writers, pending reads and transient segments</td><td>new ones are rejected</td></tr>
+ *   <tr><td>{@code BindingTracker}</td><td>writers, pending reads and transient segments</td><td>the oldest writers are evicted; new ones are rejected</td></tr>
  *   <tr><td>{@code InFlightCallLimiter}</td><td>received controller calls</td><td>the largest connection is closed</td></tr>
  *   <tr><td>{@code CallScheduler}</td><td>decoded controller calls</td><td>calls are rejected, and listings wait</td></tr>
  *   <tr><td>{@code UnsentBytesLimiter}</td><td>unsent HTTP and gRPC data</td><td>stalled connections are closed</td></tr>

@@ -8,6 +8,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges the writers, pending reads and transient segments of one connection to its owner. The charges include the memory
@@ -21,34 +24,64 @@ final class BindingTracker {
     /** The heap for a segment that its partition cannot evict while it is in use. */
     static final int SEGMENT_BYTES = 1024;
 
+    // The fraction of an owner's usage that its writers must have to be evicted. Reads need more, because the evicted
+    // writers may be active.
+    private static final double MIN_FRACTION_FOR_WRITER = 0.125;
+    private static final double MIN_FRACTION_FOR_READ = 0.5;
+
     private final BudgetOwner owner;
     private final ByteBudget share;
+    private final WriterEvictionPolicy<BindingTracker> eviction;
+    private final Consumer<String> evict;
+    private final AtomicBoolean isEvicted = new AtomicBoolean();
     private final Map<String, Integer> bindingsBySegment = new HashMap<>(0);
     private final Set<String> transients = new HashSet<>(0);
 
     /** Excludes reads, which can outlive the connection. */
     private long bytes;
 
-    BindingTracker(ByteBudget budget, BudgetOwner owner) {
+    /** @param evict closes the connection with the given reason; called on any thread */
+    BindingTracker(WireNode node, BudgetOwner owner, Consumer<String> evict) {
         this.owner = owner;
-        this.share = budget.shareOf(owner);
+        this.share = node.bindings().shareOf(owner);
+        this.eviction = node.writerEviction();
+        this.evict = evict;
     }
 
     /**
      * Counts a writer until the connection closes, because the protocol cannot end one. Writers leave part of the share to reads.
      *
-     * @throws WireFormatException at the limit. Closing the connection frees the writers that the client no longer uses
+     * @throws WireFormatException at the limit, unless another connection is closed instead
      */
     void addWriter(String segment) {
+        eviction.addWriter(owner, this, countWriter(segment));
+    }
+
+    /** Returns the bytes charged. */
+    private int countWriter(String segment) {
         if (!share.isBelowLowWaterMark()) {
-            throw new WireFormatException(limitMessage());
+            BindingTracker victim = evictWriters(MIN_FRACTION_FOR_WRITER);
+            if (victim == null || victim == this || share.isFull()) {
+                throw new WireFormatException(limitMessage());
+            }
         }
-        charge(bytesOf(segment) + pin(segment));
+        int added = bytesOf(segment) + pin(segment);
+        charge(added);
+        return added;
+    }
+
+    /** Starts closing a connection of the owner and returns it, or returns null if its writers have less than that fraction. */
+    private @Nullable BindingTracker evictWriters(double minFraction) {
+        BindingTracker victim = eviction.selectVictim(owner, (long) (minFraction * share.inFlight()));
+        if (victim != null && victim.isEvicted.compareAndSet(false, true)) {
+            victim.evict.accept(limitMessage());
+        }
+        return victim;
     }
 
     /** @throws WireFormatException at the limit */
     void addTransient(String segment) {
-        addWriter(segment);
+        countWriter(segment);
         transients.add(segment);
     }
 
@@ -61,6 +94,7 @@ final class BindingTracker {
 
     boolean tryAddRead(String segment, int readBytes) {
         if (!share.tryReserve(readBytes)) {
+            var unused = evictWriters(MIN_FRACTION_FOR_READ);
             return false;
         }
         charge(pin(segment));
@@ -84,6 +118,7 @@ final class BindingTracker {
 
     void close() {
         charge(-bytes);
+        eviction.removeConnection(owner, this);
     }
 
     static int bytesOf(String segment) {

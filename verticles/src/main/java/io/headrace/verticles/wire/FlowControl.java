@@ -14,6 +14,7 @@ import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,7 @@ final class FlowControl {
     private final LoopWorkLimiter work;
     private final Runnable parse;
     private final IntSupplier backlog;
+    private final Consumer<String> fail;
 
     private final PartialFrameTracker partialFrame;
     private final AppendRateLimiter.Share appendRate;
@@ -86,6 +88,7 @@ final class FlowControl {
     /**
      * @param parse executes the received commands and then calls {@link #onParsed}
      * @param backlog returns the bytes that are encoded but not yet written
+     * @param fail closes the connection with the given reason
      */
     FlowControl(
             WireNode node,
@@ -93,7 +96,8 @@ final class FlowControl {
             NetSocket socket,
             LoopWorkLimiter work,
             Runnable parse,
-            IntSupplier backlog) {
+            IntSupplier backlog,
+            Consumer<String> fail) {
         this.node = node;
         this.options = node.options();
         this.context = context;
@@ -101,6 +105,7 @@ final class FlowControl {
         this.work = work;
         this.parse = parse;
         this.backlog = backlog;
+        this.fail = fail;
         this.appendRate = node.appendRate().newShare();
         this.owner = BudgetOwner.ofAddress(String.valueOf(socket.remoteAddress().hostAddress()));
         this.partialFrame = new PartialFrameTracker(node, owner, System.nanoTime());
@@ -111,7 +116,7 @@ final class FlowControl {
         requestShare = node.requestBytes().shareOf(owner);
         unsentShare = node.unsent().shareOf(owner);
         unsent = unsentShare.child(options.unsentBytes());
-        bindings = new BindingTracker(node.bindings(), owner);
+        bindings = new BindingTracker(node, owner, reason -> context.runOnContext(v -> fail.accept(reason)));
     }
 
     /** Moves the connection's reservations from its address to its final owner. Must be called at most once. */

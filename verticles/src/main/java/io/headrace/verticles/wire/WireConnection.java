@@ -97,7 +97,7 @@ final class WireConnection {
         this.id = node.nextConnectionId();
         this.accessFilter = new WireAccessFilter(this, node);
         this.batcher = new CommandBatcher(node.partitions());
-        this.flow = new FlowControl(node, context, socket, work, this::parse, this::backlog);
+        this.flow = new FlowControl(node, context, socket, work, this::parse, this::backlog, this::fail);
         this.deferred = new DeferredRequestQueue(node, flow);
         this.writers = new WireWriterManager(this, node, batcher, deferred);
         this.outbox = new Outbox(socket, node.counters(), flow::unsent, this::onWritten);

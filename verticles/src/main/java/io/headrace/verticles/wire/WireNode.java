@@ -48,6 +48,7 @@ public final class WireNode {
     private final ByteBudget partialFrames;
     private final ByteBudget exemptions = new ByteBudget(EXEMPTIONS);
     private final ByteBudget bindings;
+    private final WriterEvictionPolicy<BindingTracker> writerEviction = new WriterEvictionPolicy<>();
     private final ByteBudget unsent;
     private final AppendRateLimiter appendRate = new AppendRateLimiter(System::nanoTime);
     private volatile boolean writesPaused;
@@ -205,6 +206,10 @@ public final class WireNode {
     /** Returns the budget for writers, pending reads and transient segments. */
     ByteBudget bindings() {
         return bindings;
+    }
+
+    WriterEvictionPolicy<BindingTracker> writerEviction() {
+        return writerEviction;
     }
 
     /** Returns the budget for unsent replies. Above the low-water mark, stalled clients are disconnected. */

@@ -5,7 +5,10 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
+import io.headrace.codecs.wire.AppendReply.AppendSetup;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
@@ -364,6 +367,42 @@ final class FlowControlTest {
 
             client.send(new SetupAppend(ID, new UUID(3, 4), SEGMENT, "")).assertClosed();
             eventually("the share is released", () -> store.node.bindings().inFlight() == 0);
+        }
+    }
+
+    @Test
+    void closesOldestConnectionWhenWritersFillShare() {
+        restart(options(MIB, TWENTY_READS, MIB), 64L * MIB);
+        try (WireClient oldest = writer(WRITER, SEGMENT);
+                WireClient newest = store.connect()) {
+            addIdleWritersUpToLimit(oldest);
+
+            UUID id = new UUID(3, 4);
+            newest.send(new SetupAppend(ID, id, SEGMENT, "")).read(AppendSetup.class);
+            oldest.assertClosed();
+            newest.append(id, 1, 1, new byte[10], ID).read(DataAppended.class);
+        }
+    }
+
+    @Test
+    void evictsWritersForRejectedRead() {
+        restart(options(MIB, TWENTY_READS, MIB), 64L * MIB);
+        try (WireClient writers = writer(WRITER, SEGMENT);
+                WireClient reader = store.connect()) {
+            addIdleWritersUpToLimit(writers);
+
+            for (int i = 0; i < 5; i++) {
+                reader.send(new ReadSegment(SEGMENT, 0, 10, "", i));
+            }
+            reader.read(WrongHost.class);
+            writers.assertClosed();
+        }
+    }
+
+    private void addIdleWritersUpToLimit(WireClient client) {
+        ByteBudget share = store.node.bindings().shareOf(BudgetOwner.ofAddress("127.0.0.1"));
+        for (int i = 0; share.isBelowLowWaterMark(); i++) {
+            client.send(new SetupAppend(ID, new UUID(5, i), SEGMENT, "")).read(AppendSetup.class);
         }
     }
 

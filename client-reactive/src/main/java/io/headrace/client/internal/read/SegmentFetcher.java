@@ -68,6 +68,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
+    private boolean isAwaitingReply;
     private long sentNanos;
     private ClientLoop.@Nullable Cancellable retryTimer;
 
@@ -118,6 +119,11 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
 
     public void close() {
         isClosed = true;
+        StoreConnection current = connection;
+        if (current != null && isAwaitingReply) {
+            connection = null;
+            current.abandonRead(requestId);
+        }
         releaseConnection();
         if (retryTimer != null) {
             retryTimer.cancel();
@@ -145,6 +151,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     private void send(StoreConnection target) {
+        isAwaitingReply = true;
         sentNanos = System.nanoTime();
         target.send(new ReadSegment(
                 segment, offset, requestedBytes, resources.stores().token(segment), requestId));
@@ -152,6 +159,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
 
     @Override
     public void onReply(Reply reply) {
+        isAwaitingReply = false;
         if (reply instanceof SegmentRead read) {
             onRead(read);
         } else if (reply instanceof SegmentIsSealed) {
@@ -203,6 +211,16 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     @Override
+    public void onDraining() {
+        boolean mustRepeat = connection != null && isAwaitingReply;
+        releaseConnection();
+        if (mustRepeat) {
+            resetIfLongPoll();
+            connectAndSend();
+        }
+    }
+
+    @Override
     public void onConnectionLost(HeadraceException cause) {
         connection = null;
         if (requestedBytes > 0) {
@@ -210,15 +228,17 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         }
     }
 
-    /**
-     * Retries a read that returned no data. A long wait on the server shows that earlier failures are resolved, so it
-     * resets the retry state.
-     */
+    /** Retries a read that returned no data. */
     private void retryRead(HeadraceException cause) {
+        resetIfLongPoll();
+        retry(cause);
+    }
+
+    /** A long wait on the server shows that earlier failures are resolved. */
+    private void resetIfLongPoll() {
         if (System.nanoTime() - sentNanos > LONG_POLL_THRESHOLD.toNanos()) {
             resetRetryState();
         }
-        retry(cause);
     }
 
     private void resetRetryState() {

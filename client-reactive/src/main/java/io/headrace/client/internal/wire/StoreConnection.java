@@ -7,6 +7,7 @@ import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.vertx.SocketChannels;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
+import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
 import io.headrace.codecs.wire.WireFormatException;
@@ -43,6 +44,9 @@ public final class StoreConnection {
     /** The write queue size above which appends are paused. */
     private static final int MAX_UNSENT_BYTES = 512 << 10;
 
+    /** The number of abandoned reads from which a connection is replaced, unless it has over twice as many exchanges. */
+    private static final int MAX_ABANDONED_READS = 2_000;
+
     /** Receives the responses for one request ID. */
     public interface Exchange {
         /** Called for each response. Its data remains valid after the call. */
@@ -50,6 +54,9 @@ public final class StoreConnection {
 
         /** Called once when the connection is lost, unless the exchange was already unregistered. */
         void onConnectionLost(HeadraceException cause);
+
+        /** Called when the connection is to be closed. An exchange that may wait indefinitely must move to another one. */
+        default void onDraining() {}
     }
 
     private final ClientLoop loop;
@@ -64,11 +71,17 @@ public final class StoreConnection {
     private int silentIntervals;
     private long unsentBytes;
     private boolean flushScheduled;
+    private int abandonedReads;
     private boolean retired;
+    private boolean isDraining;
     private boolean wasIdle;
     private boolean closed;
 
-    /** Must be called on the socket's event loop, immediately after connecting. */
+    /**
+     * Must be called on the socket's event loop, immediately after connecting.
+     *
+     * @param closeHandler called, possibly twice, when the connection must no longer be handed out
+     */
     StoreConnection(ClientLoop loop, NetSocket socket, HostAndPort node, Runnable closeHandler) {
         this.loop = loop;
         this.socket = socket;
@@ -99,6 +112,35 @@ public final class StoreConnection {
     /** Unregisters an exchange, which then receives no further callbacks. */
     public void unregister(long requestId) {
         exchanges.remove(requestId);
+        if (isDraining && exchanges.isEmpty()) {
+            loop.execute(this::closeIfDrained);
+        }
+    }
+
+    /**
+     * Unregisters a read that has not been answered. The protocol cannot cancel a read, so the store holds it until the
+     * segment grows or the connection closes. A connection with many such reads is therefore replaced. The limit grows with
+     * the number of exchanges that must then move, which keeps the cost per abandoned read constant.
+     */
+    public void abandonRead(long requestId) {
+        unregister(requestId);
+        if (++abandonedReads >= Math.max(MAX_ABANDONED_READS, exchanges.size() / 2) && !isDraining && !closed) {
+            isDraining = true;
+            closeHandler.run();
+            // The caller may be about to close further reads, which need not move.
+            loop.execute(this::drain);
+        }
+    }
+
+    private void drain() {
+        List.copyOf(exchanges.values()).forEach(Exchange::onDraining);
+        closeIfDrained();
+    }
+
+    private void closeIfDrained() {
+        if (!closed && exchanges.isEmpty()) {
+            abort("was replaced");
+        }
     }
 
     public void send(WireCommand command) {
@@ -211,6 +253,8 @@ public final class StoreConnection {
             Exchange exchange = exchanges.get(reply.requestId());
             if (exchange != null) {
                 exchange.onReply(reply);
+            } else if (reply instanceof SegmentRead && abandonedReads > 0) {
+                abandonedReads--;
             }
         }
     }

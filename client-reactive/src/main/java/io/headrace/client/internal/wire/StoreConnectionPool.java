@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * Pools one event loop's segment store connections and caches segment owners. Each node gets one connection per
  * {@link Purpose} to isolate backpressure: a server that throttles writers stops reading from append and table update
  * connections, which must not block readers. A server also tracks a limited number of writers per connection until it
- * closes, so append connections are replaced before reaching that limit.
+ * closes, so append connections are replaced before reaching that limit. So are connections with many
+ * {@linkplain StoreConnection#abandonRead abandoned reads}.
  */
 public final class StoreConnectionPool {
     /** The heap for cached owners, and again for tokens. An evicted entry costs one controller call. */
