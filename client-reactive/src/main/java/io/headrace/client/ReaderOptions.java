@@ -2,6 +2,8 @@
 package io.headrace.client;
 
 import io.headrace.client.spi.SegmentReader;
+import java.util.Objects;
+import java.util.function.IntConsumer;
 
 /**
  * Immutable options for an {@link EventReader}, {@link GroupReader} or {@link SegmentReader}.
@@ -16,8 +18,14 @@ public final class ReaderOptions {
     private final int maxEventBytes;
     private final boolean skipTruncated;
     private final int maxValueBytes;
+    private final IntConsumer segmentListener;
 
-    private ReaderOptions(int maxBytesAhead, int maxEventBytes, boolean skipTruncated, int maxValueBytes) {
+    private ReaderOptions(
+            int maxBytesAhead,
+            int maxEventBytes,
+            boolean skipTruncated,
+            int maxValueBytes,
+            IntConsumer segmentListener) {
         if (maxBytesAhead < MIN_BYTES_AHEAD) {
             throw new IllegalArgumentException(
                     "maxBytesAhead must be at least " + MIN_BYTES_AHEAD + ", got " + maxBytesAhead);
@@ -30,6 +38,7 @@ public final class ReaderOptions {
         this.maxEventBytes = maxEventBytes;
         this.skipTruncated = skipTruncated;
         this.maxValueBytes = maxValueBytes;
+        this.segmentListener = Objects.requireNonNull(segmentListener, "segmentListener");
     }
 
     /**
@@ -67,30 +76,44 @@ public final class ReaderOptions {
     }
 
     /**
+     * Returns the listener that receives the number of segments being read, whenever it has changed. Each takes about 2 KB
+     * beyond the read-ahead, so a service that reads on behalf of others can account for them as streams scale. It is called on
+     * the client's event loop and must not block. An exception fails the reader.
+     */
+    public IntConsumer segmentListener() {
+        return segmentListener;
+    }
+
+    /**
      * Returns the default options: 4 MiB of read-ahead and a maximum event size of 1 GiB. Values are always fetched,
      * and truncation is an error.
      */
     public static ReaderOptions defaults() {
-        return new ReaderOptions(4 << 20, 1 << 30, false, Integer.MAX_VALUE);
+        return new ReaderOptions(4 << 20, 1 << 30, false, Integer.MAX_VALUE, segments -> {});
     }
 
     /** Returns a copy with the given read-ahead limit, which must be at least 1,024 bytes. */
     public ReaderOptions withMaxBytesAhead(int bytes) {
-        return new ReaderOptions(bytes, maxEventBytes, skipTruncated, maxValueBytes);
+        return new ReaderOptions(bytes, maxEventBytes, skipTruncated, maxValueBytes, segmentListener);
     }
 
     /** Returns a copy with the given maximum event size, in bytes. */
     public ReaderOptions withMaxEventBytes(int bytes) {
-        return new ReaderOptions(maxBytesAhead, bytes, skipTruncated, maxValueBytes);
+        return new ReaderOptions(maxBytesAhead, bytes, skipTruncated, maxValueBytes, segmentListener);
     }
 
     /** Returns a copy that skips truncated data if {@code skip} is true, and fails on it otherwise. */
     public ReaderOptions withSkipTruncated(boolean skip) {
-        return new ReaderOptions(maxBytesAhead, maxEventBytes, skip, maxValueBytes);
+        return new ReaderOptions(maxBytesAhead, maxEventBytes, skip, maxValueBytes, segmentListener);
     }
 
     /** Returns a copy that may omit values larger than the given size; see {@link Event#hasValue}. */
     public ReaderOptions withMaxValueBytes(int bytes) {
-        return new ReaderOptions(maxBytesAhead, maxEventBytes, skipTruncated, bytes);
+        return new ReaderOptions(maxBytesAhead, maxEventBytes, skipTruncated, bytes, segmentListener);
+    }
+
+    /** Returns a copy with the given {@link #segmentListener}. */
+    public ReaderOptions withSegmentListener(IntConsumer listener) {
+        return new ReaderOptions(maxBytesAhead, maxEventBytes, skipTruncated, maxValueBytes, listener);
     }
 }

@@ -53,6 +53,9 @@ public final class LaneScheduler<T> {
      */
     private boolean hadDemand;
 
+    /** The last value passed to {@link ReaderOptions#segmentListener}. */
+    private int reportedSegments;
+
     private final LargeEventReservations<SegmentLane<T>> largeEvents;
 
     /**
@@ -113,6 +116,7 @@ public final class LaneScheduler<T> {
         if (lane != null) {
             lane.stop();
             toFetch.remove(lane);
+            subscription.wake();
         }
     }
 
@@ -174,6 +178,10 @@ public final class LaneScheduler<T> {
 
     /** Issues pending fetches at the end of a turn, if the turn had demand. */
     public void fetchMore() {
+        if (reportedSegments != bySegment.size()) {
+            reportedSegments = bySegment.size();
+            options.segmentListener().accept(reportedSegments);
+        }
         while ((hadDemand || subscription.hasDemand()) && !toFetch.isEmpty()) {
             List<SegmentLane<T>> pending = List.copyOf(toFetch);
             toFetch.clear();

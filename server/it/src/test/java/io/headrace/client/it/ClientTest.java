@@ -62,6 +62,14 @@ abstract class ClientTest {
         return new JsonObject(get("/health")).getJsonObject("store");
     }
 
+    /** Returns the memory that the server holds for its clients, in bytes. */
+    static long bytesHeld() {
+        return new JsonObject(get("/health?owners=true"))
+                .getJsonArray("owners").stream()
+                        .mapToLong(owner -> ((JsonObject) owner).getLong("bytesHeld"))
+                        .sum();
+    }
+
     /** Returns the number of reads that the segment store has served. */
     static double readCount() {
         String line = get("/metrics")

@@ -2,13 +2,16 @@
 package io.headrace.client.it;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.ClientOptions;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
 import io.headrace.client.EventWriter;
+import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
@@ -38,7 +41,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ReadingTest extends ClientTest {
@@ -54,6 +59,44 @@ final class ReadingTest extends ClientTest {
         write(writer, "2");
         SubscriberAwaiter.await(subscriber, 2).assertValues("1", "2");
         subscriber.assertNotComplete().cancel();
+    }
+
+    @Test
+    @Tag("long")
+    void freesWaitingReadsOfClosedReaders() {
+        // A waiting read counts as 1.8 KB, and the client tolerates 2,000 that are abandoned.
+        int segments = 2_500;
+        long readBytes = 1_700;
+        StreamName wide = stream("wide", segments);
+        StreamName live = stream("live", 1);
+        try (HeadraceClient shared =
+                HeadraceClient.connect(ClientOptions.of(server.controller()).withLoops(1))) {
+            TestSubscriber<String> remaining =
+                    values(shared.reader(live, Serializers.utf8())).test();
+            TestSubscriber<String> closing =
+                    values(shared.reader(wide, Serializers.utf8())).test();
+            eventually("the reads are waiting", ClientTest::bytesHeld, bytes -> bytes > segments * readBytes);
+
+            closing.cancel();
+
+            eventually("the reads are freed", ClientTest::bytesHeld, bytes -> bytes < 100 * readBytes);
+            write(client.writer(live, Serializers.utf8()), "1");
+            SubscriberAwaiter.await(remaining, 1).assertValues("1").cancel();
+        }
+    }
+
+    @Test
+    void reportsSegmentCountAsStreamScales() {
+        StreamName stream = stream("a", 1);
+        AtomicInteger segments = new AtomicInteger();
+        ReaderOptions options = ReaderOptions.defaults().withSegmentListener(segments::set);
+        TestSubscriber<String> subscriber =
+                values(client.reader(stream, Serializers.utf8()).with(options)).test();
+        eventually("the first segment is reported", segments::get, count -> count == 1);
+
+        scale(stream, new KeyRange(0, 0.5), new KeyRange(0.5, 1));
+        eventually("its successors are reported", segments::get, count -> count == 2);
+        subscriber.cancel();
     }
 
     @Test

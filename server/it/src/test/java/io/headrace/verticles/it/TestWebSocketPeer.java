@@ -53,6 +53,12 @@ public final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseabl
         assertThat(socket.getSubprotocol()).isEqualTo(protocol);
     }
 
+    /** Connects with an {@code Authorization} header. */
+    public static TestWebSocketPeer authorized(URI uri, String authorization) {
+        return new TestWebSocketPeer(
+                true, JSON, uri, GatewayTest.HTTP.newWebSocketBuilder().header("Authorization", authorization));
+    }
+
     static URI uri() {
         return URI.create("ws://" + GatewayTest.server.http().getAuthority() + "/v1/socket");
     }

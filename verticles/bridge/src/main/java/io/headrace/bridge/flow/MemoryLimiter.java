@@ -59,6 +59,10 @@ public final class MemoryLimiter {
             this.share = budget.shareOf(owner);
         }
 
+        BudgetOwner owner() {
+            return owner;
+        }
+
         /**
          * Sets the size in bytes.
          *

@@ -27,19 +27,23 @@ public final class PeerLimits {
     public static final long SUBSCRIPTION_BYTES = 2 << 10;
 
     private static final long POSITION_BYTES_PER_SEGMENT = 64;
-    private static final long FEED_BYTES = 8 << 10;
-    private static final long FEED_BYTES_PER_SEGMENT = 2 << 10;
+    private static final long TAIL_READER_BYTES = 8 << 10;
+
+    /** The client's state for a segment that is being read. */
+    public static final long READER_BYTES_PER_SEGMENT = 2 << 10;
+
+    /** Adds the waiting read in the segment store, where all peers of a gateway have one share. */
+    private static final long TAIL_BYTES_PER_SEGMENT = READER_BYTES_PER_SEGMENT + (2 << 10);
 
     private PeerLimits() {}
 
-    /**
-     * Estimates the memory of an idle subscription or watch.
-     *
-     * @param startsFeed whether no other peer is following the stream or table
-     */
-    public static long subscriptionBytes(int segments, boolean startsFeed) {
-        return SUBSCRIPTION_BYTES
-                + segments * POSITION_BYTES_PER_SEGMENT
-                + (startsFeed ? FEED_BYTES + segments * FEED_BYTES_PER_SEGMENT : 0);
+    /** Estimates the memory of an idle subscription or watch, excluding its feed. */
+    public static long subscriptionBytes(int segments) {
+        return SUBSCRIPTION_BYTES + segments * POSITION_BYTES_PER_SEGMENT;
+    }
+
+    /** Estimates the memory of a reader that waits at the end of its segments, excluding events. */
+    public static long tailReaderBytes(int segments) {
+        return TAIL_READER_BYTES + segments * TAIL_BYTES_PER_SEGMENT;
     }
 }

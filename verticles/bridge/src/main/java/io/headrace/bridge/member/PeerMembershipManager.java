@@ -5,6 +5,7 @@ import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
@@ -12,10 +13,12 @@ import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderOptions;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.formats.ProblemException;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -104,9 +107,9 @@ public final class PeerMembershipManager {
         int batchBytes = isAmple ? peer.batchBytes() : SMALL_BATCH_BYTES;
         GroupReader<byte[]> groupReader = group(reader)
                 .reader(reader.name, Serializers.bytes())
-                .with(EventFlow.readerOptions(batchBytes))
                 .with(options.withMaxPending(PeerMembership.MAX_PENDING_EVENTS, pendingBytes));
-        MemoryLimiter.Reservation memory = state.reserve(owner, pendingBytes + 4L * batchBytes);
+        long bufferBytes = pendingBytes + 4L * batchBytes;
+        MemoryLimiter.Reservation memory = state.reserve(owner, bufferBytes);
         reservations.add(memory);
         PeerMembership member = new PeerMembership(
                 id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), () -> {
@@ -114,13 +117,28 @@ public final class PeerMembershipManager {
                     memory.release();
                     endHandler.run();
                 });
-        member.join(groupReader.deliveries(), permits);
+        ReaderOptions readerOptions = EventFlow.readerOptions(batchBytes)
+                .withSegmentListener(segments -> context.runOnContext(
+                        nothing -> resize(member, memory, bufferBytes + PeerLimits.tailReaderBytes(segments))));
+        member.join(groupReader.with(readerOptions).deliveries(), permits);
         return member;
+    }
+
+    /** Ends a member whose owner cannot afford the segments that it has acquired. */
+    private void resize(PeerMembership member, MemoryLimiter.Reservation memory, long bytes) {
+        try {
+            if (reservations.contains(memory)) {
+                memory.resize(bytes);
+            }
+        } catch (ProblemException shareUsed) {
+            member.onFailure(shareUsed);
+        }
     }
 
     /** Frees the memory of the remaining members, because the timers of their grace periods end with the event loop. */
     public void close() {
         reservations.forEach(MemoryLimiter.Reservation::release);
+        reservations.clear();
     }
 
     private ReaderGroup group(Reader reader) {

@@ -2,6 +2,7 @@
 package io.headrace.bridge.table;
 
 import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.bridge.flow.FeedAccountant;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.PeerSubscription;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers the selected entries of a table and their changes to one sink, subject to permits and backpressure. At most one
  * batch is in flight. See the package description for how it chooses its source.
  */
-public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client {
+public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client, FeedAccountant.Subscriber {
     /** The size limit of a batch. A larger change needs a reservation. */
     static final int BATCH_BYTES = 32 << 10;
 
@@ -98,12 +99,16 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client
         });
     }
 
-    /** The watch that starts a feed pays for its reads. */
     private TableRange prepare(TableConfiguration table) {
         if (state != State.CLOSED) {
-            memory.resize(PeerLimits.subscriptionBytes(table.partitions(), !hub.hasFeed(request.table())));
+            hub.accountant.add(request.table(), this, table.partitions());
         }
         return request.selection().rangeIn(table);
+    }
+
+    @Override
+    public void reserveMemory(int segments) {
+        memory.resize(PeerLimits.subscriptionBytes(segments));
     }
 
     @Override
@@ -116,9 +121,11 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client
     public void cancel() {
         leaveSource(State.CLOSED);
         memory.release();
+        hub.accountant.remove(request.table(), this);
     }
 
     /** Ends the watch with an error, unless it has already ended. */
+    @Override
     public void fail(Throwable cause) {
         if (state != State.CLOSED) {
             cancel();

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.table;
 
+import io.headrace.bridge.flow.FeedAccountant;
 import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.ReaderScheduler;
@@ -25,6 +26,7 @@ public final class WatchHub {
     final ReaderScheduler readers;
     final UnsentBytesLimiter largeValues;
     final MemoryLimiter state;
+    final FeedAccountant<TableName> accountant;
 
     private final ByteBudget bufferBudget;
     private final Map<TableName, TableFeed> feeds = new HashMap<>();
@@ -53,6 +55,7 @@ public final class WatchHub {
         this.bufferBudget = bufferBudget;
         this.largeValues = largeValues;
         this.state = state;
+        this.accountant = new FeedAccountant<>(state, table -> !isClosed && feeds.containsKey(table));
     }
 
     /** Creates a watch that has no permits and has not started. Throws as {@link MemoryLimiter#reserve} does. */
@@ -64,6 +67,7 @@ public final class WatchHub {
     public void close() {
         isClosed = true;
         feeds.values().forEach(TableFeed::close);
+        feeds.keySet().forEach(accountant::releaseIfUnused);
         feeds.clear();
     }
 
@@ -75,10 +79,6 @@ public final class WatchHub {
 
     private Future<TableConfiguration> joinLookup(TableName table) {
         return lookups.computeIfAbsent(table, name -> source.configuration(name).andThen(done -> lookups.remove(name)));
-    }
-
-    boolean hasFeed(TableName table) {
-        return feeds.containsKey(table);
     }
 
     /** Returns the feed of a table, and starts it unless it is running. */
@@ -105,12 +105,18 @@ public final class WatchHub {
     }
 
     private void tick() {
-        for (TableFeed feed : feeds.values()) {
+        for (var iterator = feeds.entrySet().iterator(); iterator.hasNext(); ) {
+            var entry = iterator.next();
+            TableName table = entry.getKey();
+            TableFeed feed = entry.getValue();
             if (feed.tick() >= FEED_LINGER_MILLIS) {
                 feed.close();
             }
+            if (feed.isClosed()) {
+                iterator.remove();
+                accountant.releaseIfUnused(table);
+            }
         }
-        feeds.values().removeIf(TableFeed::isClosed);
         isTicking = false;
         scheduleTick();
     }

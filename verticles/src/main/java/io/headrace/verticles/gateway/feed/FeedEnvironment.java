@@ -9,6 +9,7 @@ import io.headrace.client.StreamName;
 import io.headrace.formats.EventFilter;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The streams, event loop and clock of a {@link SubscriptionHub}. */
@@ -28,6 +29,13 @@ public interface FeedEnvironment extends FeedLoop {
      */
     Flowable<Event<byte[]>> read(
             StreamName stream, ReadFrom from, @Nullable StreamCut until, EventFilter filter, int bufferBytes);
+
+    /**
+     * Like {@link #read}, without an end or a filter.
+     *
+     * @param segmentListener receives the number of segments being read, on any thread
+     */
+    Flowable<Event<byte[]>> follow(StreamCut from, int bufferBytes, IntConsumer segmentListener);
 
     /** Fetches the key and headers of a large event. The future completes on the event loop. */
     Future<Event<byte[]>> fetchMetadata(Event<byte[]> event);

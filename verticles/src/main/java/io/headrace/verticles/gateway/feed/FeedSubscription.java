@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.FeedAccountant;
 import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers one stream to one sink, each event once and in order for its key, subject to permits and backpressure. At most
  * one batch is in flight. See the package description for how it chooses its source.
  */
-public final class FeedSubscription implements PeerSubscription, ReaderScheduler.Client {
+public final class FeedSubscription implements PeerSubscription, ReaderScheduler.Client, FeedAccountant.Subscriber {
     /** A batch ends once it reaches this size. */
     static final int BATCH_BYTES = 32 << 10;
 
@@ -132,7 +133,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         hasSuppliedPosition = position.isKnown();
         Promise<Void> started = Promise.promise();
         hub.lookUpTail(stream, found -> {
-            if (found.succeeded() && state != State.CLOSED && reserveMemory(found.result())) {
+            if (found.succeeded() && state != State.CLOSED && tryAdmit(found.result())) {
                 if (from instanceof ReadFrom.Latest) {
                     position.moveTo(found.result());
                 }
@@ -144,15 +145,20 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         return started.future();
     }
 
-    /** Fails the subscription if its owner cannot afford it. The one that starts a feed pays for its reads. */
-    private boolean reserveMemory(StreamCursor end) {
+    /** Fails the subscription if its owner cannot afford it. */
+    private boolean tryAdmit(StreamCursor end) {
         try {
-            memory.resize(PeerLimits.subscriptionBytes(end.size(), hub.feedOf(stream) == null));
+            hub.accountant.add(stream, this, end.size());
             return true;
         } catch (ProblemException e) {
             fail(e);
             return false;
         }
+    }
+
+    @Override
+    public void reserveMemory(int segments) {
+        memory.resize(PeerLimits.subscriptionBytes(segments));
     }
 
     @Override
@@ -165,6 +171,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     public void cancel() {
         leaveSource(State.CLOSED);
         memory.release();
+        hub.accountant.remove(stream, this);
     }
 
     public boolean isClosed() {
@@ -172,6 +179,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
     }
 
     /** Ends the subscription with an error, unless it has already ended. */
+    @Override
     public void fail(Throwable cause) {
         if (state != State.CLOSED) {
             cancel();

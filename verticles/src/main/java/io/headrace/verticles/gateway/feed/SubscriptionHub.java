@@ -1,7 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.feed;
 
+import io.headrace.bridge.flow.FeedAccountant;
 import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.ReaderScheduler;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.table.WatchHub;
@@ -29,9 +31,8 @@ public final class SubscriptionHub {
     /** The read-ahead, queue and batch of one reader. */
     private static final long READER_BYTES = 4L * FeedEnvironment.BUFFER_BYTES;
 
-    private static final long READER_BYTES_PER_SEGMENT = 2 << 10;
-
     final MemoryLimiter state;
+    final FeedAccountant<StreamName> accountant;
 
     private final FeedEnvironment environment;
     private final ByteBudget bufferBudget;
@@ -57,6 +58,7 @@ public final class SubscriptionHub {
     public SubscriptionHub(FeedEnvironment environment, ByteBudget readerBudget, MemoryLimiter state) {
         this.environment = environment;
         this.state = state;
+        this.accountant = new FeedAccountant<>(state, latestFeeds::containsKey);
         this.bufferBudget = new ByteBudget(readerBudget.limit());
         this.readers = new ReaderScheduler(environment, readerBudget);
     }
@@ -77,9 +79,8 @@ public final class SubscriptionHub {
      */
     public void close() {
         isClosed = true;
-        feeds.forEach(TailFeed::close);
+        feeds.forEach(this::closeFeed);
         feeds.clear();
-        latestFeeds.clear();
     }
 
     /** Returns the memory that feeds and readers have reserved, in bytes. */
@@ -132,7 +133,7 @@ public final class SubscriptionHub {
 
     /** Calls {@link FeedSubscription#openReader} once the budget allows it. */
     void requestReader(FeedSubscription subscription, int segments) {
-        readers.request(subscription, READER_BYTES + segments * READER_BYTES_PER_SEGMENT);
+        readers.request(subscription, READER_BYTES + segments * PeerLimits.READER_BYTES_PER_SEGMENT);
     }
 
     /** Releases a subscription's reader or withdraws its request, if it has either. */
@@ -150,13 +151,18 @@ public final class SubscriptionHub {
     private void tick() {
         for (Iterator<TailFeed> iterator = feeds.iterator(); iterator.hasNext(); ) {
             TailFeed feed = iterator.next();
-            if (feed.tick() >= FEED_LINGER_MILLIS) {
+            if (!accountant.grow(feed.stream(), feed.segments()) || feed.tick() >= FEED_LINGER_MILLIS) {
                 iterator.remove();
-                latestFeeds.remove(feed.stream(), feed);
-                feed.close();
+                closeFeed(feed);
             }
         }
         isTicking = false;
         scheduleTick();
+    }
+
+    private void closeFeed(TailFeed feed) {
+        latestFeeds.remove(feed.stream(), feed);
+        feed.close();
+        accountant.releaseIfUnused(feed.stream());
     }
 }

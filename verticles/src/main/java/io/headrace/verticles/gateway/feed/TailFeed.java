@@ -3,11 +3,9 @@ package io.headrace.verticles.gateway.feed;
 
 import io.headrace.bridge.flow.FeedBuffer;
 import io.headrace.bridge.flow.KeyIndex;
-import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.record.KeySelection;
-import io.headrace.formats.EventFilter;
 import io.headrace.formats.StreamCursor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,6 +51,9 @@ final class TailFeed {
 
     private long usedMillis;
 
+    /** Written by the client's event loop. */
+    private volatile int segments;
+
     /**
      * @param budget shared by the buffers of all feeds
      * @param fairShare the bytes that this feed may keep while the budget is exhausted
@@ -73,12 +74,17 @@ final class TailFeed {
         this.reader = new FeedReader(environment, roundBytes, this::startRound);
         this.events = new FeedBuffer<>(environment, budget, fairShare, reader::isFull, this::onDiscard);
         environment
-                .read(stream, ReadFrom.cut(tail.toCut()), null, EventFilter.NONE, roundBytes / 2)
+                .follow(tail.toCut(), roundBytes / 2, count -> segments = count)
                 .subscribe(reader);
     }
 
     StreamName stream() {
         return stream;
+    }
+
+    /** Returns the number of segments that the feed is reading. */
+    int segments() {
+        return segments;
     }
 
     boolean isTerminated() {

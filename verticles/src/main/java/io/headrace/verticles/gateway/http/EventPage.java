@@ -3,6 +3,7 @@ package io.headrace.verticles.gateway.http;
 
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.client.DamagedDataException;
 import io.headrace.client.Event;
@@ -138,14 +139,16 @@ final class EventPage implements EventFlow.Sink<EventPage.Entry> {
             LargeEventFetcher largeEvents) {
         start = from;
         RequestAdmission.endTurn(request);
-        var unused = responses.send(channel(), PAGE_BYTES, reserved -> {
-            if (RequestAdmission.isAbandoned(request)) {
-                return Future.succeededFuture();
-            }
-            reservation = reserved;
-            read(source, largeEvents);
-            return finished.future();
-        });
+        int segments = bounds == null ? 0 : bounds.tail().offsets().size();
+        var unused =
+                responses.send(channel(), PAGE_BYTES + segments * PeerLimits.READER_BYTES_PER_SEGMENT, reserved -> {
+                    if (RequestAdmission.isAbandoned(request)) {
+                        return Future.succeededFuture();
+                    }
+                    reservation = reserved;
+                    read(source, largeEvents);
+                    return finished.future();
+                });
     }
 
     private void read(Flowable<Event<byte[]>> source, LargeEventFetcher largeEvents) {

@@ -44,6 +44,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -243,6 +244,13 @@ public final class GatewayReader implements FeedEnvironment {
         return keys == null || start == null
                 ? reader.events()
                 : new EventBoundaryVerifier(client.administration(), reader, start, keys).events();
+    }
+
+    @Override
+    public Flowable<Event<byte[]>> follow(StreamCut from, int bufferBytes, IntConsumer segmentListener) {
+        return reader(from.stream(), ReadFrom.cut(from))
+                .with(EventFlow.readerOptions(bufferBytes).withSegmentListener(segmentListener))
+                .events();
     }
 
     @Override

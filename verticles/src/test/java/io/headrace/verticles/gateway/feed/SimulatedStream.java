@@ -25,6 +25,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
@@ -53,6 +54,10 @@ final class SimulatedStream implements FeedEnvironment {
     final List<Reader> readers = new ArrayList<>();
     int lookups;
     int metadataFetches;
+
+    /** The listener of the latest feed. */
+    IntConsumer segmentListener = segments -> {};
+
     private final Queue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::dueMillis).thenComparingLong(Task::order));
     private final Map<Long, Segment> segments = new HashMap<>(Map.of(0L, new Segment()));
@@ -188,6 +193,12 @@ final class SimulatedStream implements FeedEnvironment {
             subscriber.onSubscribe(reader);
             execute(reader::poll);
         });
+    }
+
+    @Override
+    public Flowable<Event<byte[]>> follow(StreamCut from, int bufferBytes, IntConsumer listener) {
+        segmentListener = listener;
+        return read(NAME, ReadFrom.cut(from), null, EventFilter.NONE, bufferBytes);
     }
 
     @Override

@@ -5,6 +5,7 @@ import static io.headrace.verticles.gateway.feed.SimulatedStream.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.client.Event;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
@@ -191,6 +192,55 @@ final class SubscriptionHubTest {
             assertThat(peer.received[0]).isEqualTo(stream.written[0]);
         }
         assertThat(peer.errors).isEmpty();
+    }
+
+    @Test
+    void chargesFeedToOldestSubscriberUntilItCloses() {
+        ByteBudget state = limitState(1 << 20);
+        long own = PeerLimits.subscriptionBytes(1);
+        long feed = PeerLimits.tailReaderBytes(1);
+        Peer first = keyedPeer("0");
+        Peer second = keyedPeer("1");
+        assertThat(state.usageByOwner()).isEqualTo(Map.of(first.owner(), own + feed, second.owner(), own));
+
+        first.subscription.cancel();
+        assertThat(state.usageByOwner()).isEqualTo(Map.of(second.owner(), own + feed));
+
+        second.subscription.cancel();
+        assertThat(stream.readers).hasSize(1);
+        assertThat(state.usageByOwner()).isEqualTo(Map.of(second.owner(), feed));
+
+        stream.run(5_000);
+        assertThat(stream.readers).isEmpty();
+        assertThat(state.inFlight()).isZero();
+    }
+
+    @Test
+    void endsOnlySubscribersThatCannotAffordNewSegments() {
+        ByteBudget state = limitState(4 << 20);
+        Peer large = keyedPeer("0");
+        Peer small = keyedPeer("1");
+        state.shareOf(large.owner()).reserve(2 << 20);
+
+        stream.segmentListener.accept(100);
+        appendSlowly(7, 10);
+        assertThat(large.errors).singleElement().asString().contains("site/0 has used its share");
+        assertThat(small.errors).isEmpty();
+        assertThat(small.received[7]).isEqualTo(10);
+        assertThat(state.shareOf(small.owner()).inFlight())
+                .isEqualTo(PeerLimits.subscriptionBytes(100) + PeerLimits.tailReaderBytes(100));
+
+        stream.segmentListener.accept(1_000);
+        stream.run(2 * SubscriptionHub.TICK_MILLIS);
+        assertThat(small.errors).hasSize(1);
+        assertThat(stream.readers).isEmpty();
+        assertThat(state.usageByOwner()).containsOnlyKeys(large.owner());
+    }
+
+    private ByteBudget limitState(long bytes) {
+        ByteBudget state = new ByteBudget(bytes);
+        hub = new SubscriptionHub(stream, new ByteBudget(MEMORY_BYTES), new MemoryLimiter("subscriptions", state));
+        return state;
     }
 
     private SubscriptionHub newHub(long bytes) {

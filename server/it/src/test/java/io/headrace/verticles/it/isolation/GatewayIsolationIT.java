@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it.isolation;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -11,6 +13,7 @@ import io.headrace.client.StreamName;
 import io.headrace.testkit.runner.TestTier;
 import io.headrace.verticles.it.TestWebSocketPeer;
 import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -266,6 +269,51 @@ final class GatewayIsolationIT {
         } finally {
             peers.forEach(TestWebSocketPeer::close);
             server.assertNoOutOfMemory();
+        }
+    }
+
+    /** The gateway's reads of all these segments would exceed its share of the segment store, if they outlasted their feeds. */
+    @Test
+    @Tag("soak")
+    void servesOthersAfterSubscriberHasLeftManySegments() throws Exception {
+        try (TestWebSocketPeer peer = TestWebSocketPeer.authorized(server.socketUri(), SITE)) {
+            // One event loop may leave 40,000 reads in the partitions, so the other one needs its turn.
+            subscribeAndLeave(peer, "left", 32);
+        }
+        try (TestWebSocketPeer peer = TestWebSocketPeer.authorized(server.socketUri(), SITE)) {
+            subscribeAndLeave(peer, "right", 32);
+        }
+        server.assertOthersProgress();
+    }
+
+    private static void subscribeAndLeave(TestWebSocketPeer peer, String prefix, int streams) throws Exception {
+        for (int i = 0; i < streams; i++) {
+            createStream(prefix + i, 1_000);
+            JsonObject subscribe = message("subscribe", "s")
+                    .put("stream", "site/" + prefix + i)
+                    .put("from", "latest");
+            eventually(
+                    "the feeds of earlier streams have closed",
+                    () -> peer.send(subscribe).next(),
+                    response -> !response.contains("has used its share"));
+            assertThat(peer.send(message("unsubscribe", "s")).next()).contains("ended");
+        }
+    }
+
+    /** The readers of all these members would exceed the heap. */
+    @Test
+    @Tag("soak")
+    void servesOthersBesideManyMembersOnManySegments() throws Exception {
+        createStream("grouped", 1_000);
+        try (TestWebSocketPeer peer = TestWebSocketPeer.authorized(server.socketUri(), SITE)) {
+            for (int i = 0; i < 150; i++) {
+                peer.send(message("join", "j" + i)
+                        .put("group", "site/wide" + i)
+                        .put("streams", JsonArray.of("site/grouped"))
+                        .put("permits", 1));
+            }
+            eventually("a member is rejected", peer::next, response -> response.contains("has used its share"));
+            server.assertOthersProgress();
         }
     }
 

@@ -125,10 +125,13 @@ final class IsolationFixture implements AutoCloseable {
                 .withCredentials(Credentials.password(account, account)));
     }
 
+    URI socketUri() {
+        return URI.create("ws://" + addresses.http() + "/v1/socket");
+    }
+
     /** Opens a WebSocket and logs in with a ticket. */
     TestWebSocketPeer socket(String ticket) throws InterruptedException {
-        TestWebSocketPeer peer = new TestWebSocketPeer(
-                true, TestWebSocketPeer.JSON, URI.create("ws://" + addresses.http() + "/v1/socket"));
+        TestWebSocketPeer peer = new TestWebSocketPeer(true, TestWebSocketPeer.JSON, socketUri());
         awaitMessage(peer.send(message("authenticate", "a").put("token", ticket)), "authenticated");
         return peer;
     }
