@@ -69,8 +69,8 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
         shutdownHooks.add(hook);
     }
 
-    Future<?> shutDown() {
-
+    /** Runs the tasks added with {@link #onShutdown}. Must be called on the router's event loop. */
+    public Future<?> shutDown() {
         return Future.join(shutdownHooks.stream().<Future<?>>map(Supplier::get).toList());
     }
 

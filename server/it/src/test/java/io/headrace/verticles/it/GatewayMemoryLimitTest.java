@@ -20,10 +20,10 @@ import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.data.DataApi;
-import io.headrace.verticles.quota.OwnerMonitor;
 import io.headrace.verticles.vertx.Channels;
 import io.netty.channel.Channel;
 import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -63,7 +63,8 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     private final Vertx vertx = Vertx.vertx();
     private HeadraceClient client;
     private String authority;
-    private OwnerMonitor owners;
+    private ApiRouter api;
+    private Context context;
 
     /** Connections to the test's HTTP server, in accept order. */
     private final List<Channel> connections = new CopyOnWriteArrayList<>();
@@ -79,8 +80,8 @@ final class GatewayMemoryLimitTest extends GatewayTest {
         Promise<HttpServer> listening = Promise.promise();
         vertx.runOnContext(nothing -> {
             Router router = Router.router(vertx);
-            ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
-            owners = api.owners();
+            context = vertx.getOrCreateContext();
+            api = new ApiRouter(router, vertx, AccessService.OPEN);
             DataApi.mount(api, vertx, client, options);
             vertx.createHttpServer(new HttpServerOptions()
                             .setHttp2ClearTextEnabled(false)
@@ -102,6 +103,9 @@ final class GatewayMemoryLimitTest extends GatewayTest {
     void tearDown() throws Exception {
         // Pending fetches must fail while the event loop can still release their reservations.
         client.close();
+        Promise<Object> stopped = Promise.promise();
+        context.runOnContext(nothing -> api.shutDown().onComplete(stopped));
+        stopped.future().await(HANG_SECONDS, TimeUnit.SECONDS);
         var unused = vertx.close().await(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -141,7 +145,7 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             server.pause();
             try {
                 closed.send(publish.put("sequence", 1)).send(publish.put("sequence", 2));
-                eventually("the second event waits for capacity", owners::largestOwners, all -> all.stream()
+                eventually("the second event waits for capacity", api.owners()::largestOwners, all -> all.stream()
                         .anyMatch(usage -> usage.bytesHeld() > 2L * eventBytes));
                 connections.get(0).close().sync();
                 assertThat(resumed.send(query).send(message("ping", "p")).next())
