@@ -36,8 +36,8 @@ async function call({ address, authorization }, method, target, body, type = 'ap
 
 const callJson = (user, method, path, body) => call(user, method, `/v1/${path}`, JSON.stringify(body))
 
-function createStream(account, streamName) {
-  const scalingPolicy = { type: 'FIXED_NUM_SEGMENTS', minSegments: 1 }
+function createStream(account, streamName, minSegments = 1) {
+  const scalingPolicy = { type: 'FIXED_NUM_SEGMENTS', minSegments }
   return callJson(account, 'POST', `scopes/${account.scope}/streams`, { streamName, format: 'RECORDS', scalingPolicy })
 }
 
@@ -98,11 +98,13 @@ async function prepare(server) {
     const table = { keyValueTableName: 'state', partitions: 1, primaryKeyBytes: 16 }
     await callJson(account, 'POST', `scopes/${account.scope}/kvtables`, table)
   }
+  await createStream(site, 'wide', 1_000)
   const [ann, bob] = await Promise.all(
     ['ann', 'bob'].map(subject => {
       const keys = { keyPrefix: `${subject}/`, allow: ['read', 'write'] }
       return issueTicket(site, subject, [
         { stream: 'site/events', ...keys },
+        { stream: 'site/wide', ...keys },
         { table: 'site/state', ...keys }
       ])
     })

@@ -23,6 +23,7 @@ export const openSocket = ({ address, authorization }, options) =>
 
 const FULL_PAGE = `${eventsPath('site')}?keyPrefix=ann/&limit=1000`
 const SEARCH = `${eventsPath('site')}?keyPrefix=ann/rare&from=last:50`
+const WIDE_PAGE = '/v1/scopes/site/streams/wide/events?keyPrefix=ann/'
 
 // Shows whether a load reached its operation or was refused.
 const outcomes = {}
@@ -116,6 +117,7 @@ export const LOADS = {
   searches: { connections: 100, run: user => readRepeatedly(user, SEARCH) },
   unread: { connections: 150, run: leavePagesUnread },
   pages: { connections: 1_000, run: user => readRepeatedly(user, FULL_PAGE) },
+  segments: { connections: 200, run: user => readRepeatedly(user, WIDE_PAGE) },
   pipelining: { connections: 100, run: pipeline },
   publishes: { connections: 100, run: publish }
 }

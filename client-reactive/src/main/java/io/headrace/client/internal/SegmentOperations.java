@@ -8,6 +8,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.client.internal.wire.StoreConnectionPool;
 import io.headrace.client.spi.SegmentBounds;
 import io.headrace.codecs.name.SegmentName;
@@ -95,11 +96,13 @@ public final class SegmentOperations {
         return latestSegmentIds(resources.streams(), stream).compose(ids -> {
             Map<Long, Long> offsets = new TreeMap<>();
             List<Future<Void>> requests = new ArrayList<>();
+            FanOutLimiter limiter = new FanOutLimiter();
             for (long id : ids) {
-                requests.add(info(resources, nameOf(stream, id)).map(info -> {
-                    offsets.put(id, info.writeOffset());
-                    return null;
-                }));
+                requests.add(limiter.submit(() -> info(resources, nameOf(stream, id)))
+                        .map(info -> {
+                            offsets.put(id, info.writeOffset());
+                            return null;
+                        }));
             }
             return Future.all(requests).map(offsets);
         });

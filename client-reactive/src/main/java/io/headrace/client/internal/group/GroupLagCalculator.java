@@ -11,6 +11,7 @@ import io.headrace.client.admin.StreamLag;
 import io.headrace.client.admin.StreamLag.Deleted;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.client.spi.ReadFrontier;
 import io.headrace.client.spi.SegmentBounds;
 import io.vertx.core.Future;
@@ -142,10 +143,11 @@ final class GroupLagCalculator {
 
     private Future<List<SegmentRange>> ranges(Map<Long, Long> offsets, List<Long> ids) {
         List<Future<Optional<SegmentRange>>> requests = new ArrayList<>();
+        FanOutLimiter limiter = new FanOutLimiter();
         ids.stream()
                 .filter(id -> offsets.getOrDefault(id, 0L) >= 0)
                 .sorted()
-                .forEach(id -> requests.add(range(id, offsets.getOrDefault(id, 0L))));
+                .forEach(id -> requests.add(limiter.submit(() -> range(id, offsets.getOrDefault(id, 0L)))));
         return Future.all(requests).map(all -> requests.stream()
                 .flatMap(request -> request.result().stream())
                 .toList());

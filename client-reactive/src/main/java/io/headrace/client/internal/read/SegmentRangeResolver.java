@@ -8,6 +8,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.vertx.core.Future;
 import java.time.Instant;
@@ -80,14 +81,15 @@ public final class SegmentRangeResolver {
     private static Future<List<SegmentRange>> ranges(
             LoopResources resources, StreamName stream, List<Long> ids, Map<Long, Long> starts, Map<Long, Long> ends) {
         List<Future<Optional<SegmentRange>>> requests = new ArrayList<>();
+        FanOutLimiter limiter = new FanOutLimiter();
         ids.stream()
                 .sorted()
-                .forEach(id -> requests.add(range(
+                .forEach(id -> requests.add(limiter.submit(() -> range(
                         resources,
                         stream,
                         id,
                         starts.get(id),
-                        Objects.requireNonNullElse(ends.get(id), StreamCut.END_OF_SEGMENT))));
+                        Objects.requireNonNullElse(ends.get(id), StreamCut.END_OF_SEGMENT)))));
         return Future.all(requests).map(ignored -> requests.stream()
                 .flatMap(request -> request.result().stream())
                 .toList());

@@ -11,6 +11,7 @@ import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.codecs.flow.LruMap;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
@@ -96,6 +97,9 @@ public final class StoreConnectionPool {
     private final Duration deadline;
     private final @Nullable DelegationTokenCache tokens;
     private final Map<Key, PooledConnection> pool = new HashMap<>();
+
+    /** The owner lookups in progress, by stream. */
+    private final Map<String, FanOutLimiter> lookups = new HashMap<>();
 
     /**
      * An LRU cache of segment owners. Transaction segments and transient segments for large events share their parent's
@@ -199,9 +203,19 @@ public final class StoreConnectionPool {
         if (cached != null) {
             return connect(cached, purpose).onFailure(cause -> owners.remove(parent, cached));
         }
-        return controller.ownerOf(name(parent)).compose(node -> {
+        return lookUpOwner(name(parent)).compose(node -> {
             owners.put(parent, node);
             return connect(node, purpose).onFailure(cause -> owners.remove(parent, node));
+        });
+    }
+
+    private Future<HostAndPort> lookUpOwner(SegmentName segment) {
+        String stream = segment.scopedStream();
+        FanOutLimiter limiter = lookups.computeIfAbsent(stream, name -> new FanOutLimiter());
+        return limiter.submit(() -> controller.ownerOf(segment)).andThen(done -> {
+            if (limiter.isIdle()) {
+                lookups.remove(stream, limiter);
+            }
         });
     }
 

@@ -92,7 +92,7 @@ public final class SubscriptionHub {
      * Looks up a stream's tail, which the callback must not modify. A caller never shares a lookup that has already
      * started, because it could miss events that were acknowledged before the call.
      */
-    void lookUpTail(StreamName stream, Consumer<AsyncResult<StreamCursor>> callback) {
+    public void lookUpTail(StreamName stream, Consumer<AsyncResult<StreamCursor>> callback) {
         var waiting = lookups.get(stream);
         if (waiting == null) {
             startLookup(stream, List.of(callback));

@@ -40,6 +40,7 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -146,9 +147,17 @@ public final class GatewayReader implements FeedEnvironment {
     public Future<ReadStart> resolvePage(Channel peer, ReadRequest request) {
         return request.last() > 0
                 ? findLast(peer, request)
-                : resolve(request).compose(start -> tail(request.stream())
+                : resolve(request).compose(start -> sharedTail(request.stream())
                         .map(tail -> new PageBounds(
                                 start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail, List.of())));
+    }
+
+    /** A lookup takes one request per segment, so concurrent readers of a stream share it. */
+    private Future<StreamCut> sharedTail(StreamName stream) {
+        Promise<StreamCursor> tail = Promise.promise();
+        // In a task of its own, one caller's failure cannot affect the others.
+        hub.lookUpTail(stream, found -> execute(() -> tail.handle(found)));
+        return tail.future().map(StreamCursor::toCut);
     }
 
     private Future<ReadStart> findLast(Channel peer, ReadRequest request) {
@@ -162,16 +171,18 @@ public final class GatewayReader implements FeedEnvironment {
     }
 
     private Future<ReadStart> search(ReadRequest request, BudgetOwner owner, ScanMeter meter) {
-        return checkFilter(request).compose(checked -> tail(request.stream())).compose(tail -> {
-            LastEventsSearch search = new LastEventsSearch(
-                    client.administration(),
-                    reader(request.stream(), ReadFrom.earliest(), request.filter()),
-                    request,
-                    tail,
-                    event -> onLoop(() -> largeEvents.fetchMetadata(owner, event)),
-                    bytes -> onLoop(() -> meter.charge(bytes)));
-            return RxFutureAdapter.toFuture(context, search.run());
-        });
+        return checkFilter(request)
+                .compose(checked -> sharedTail(request.stream()))
+                .compose(tail -> {
+                    LastEventsSearch search = new LastEventsSearch(
+                            client.administration(),
+                            reader(request.stream(), ReadFrom.earliest(), request.filter()),
+                            request,
+                            tail,
+                            event -> onLoop(() -> largeEvents.fetchMetadata(owner, event)),
+                            bytes -> onLoop(() -> meter.charge(bytes)));
+                    return RxFutureAdapter.toFuture(context, search.run());
+                });
     }
 
     private <T> Single<T> onLoop(Supplier<Future<T>> task) {

@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -297,6 +298,19 @@ final class GatewayIsolationIT {
                     () -> peer.send(subscribe).next(),
                     response -> !response.contains("has used its share"));
             assertThat(peer.send(message("unsubscribe", "s")).next()).contains("ended");
+        }
+    }
+
+    /** Each page needs the ends of all segments. */
+    @Test
+    @Tag("soak")
+    void servesOthersDuringPagesOfManySegments() throws Exception {
+        createStream("paged", 1_000);
+        byte[] page = bytes(withBody(head("GET", "/v1/scopes/site/streams/paged/events", SITE), ""));
+        try (ScriptedConnections load =
+                new ScriptedConnections(server.addresses().http())) {
+            load.open(200, true, index -> Collections.nCopies(10, page));
+            load.assertOthersProgress(server);
         }
     }
 
