@@ -12,7 +12,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.DecoderException;
-import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.AttributeKey;
@@ -155,7 +154,7 @@ public final class Channels {
      */
     public static void onInvalidFrame(Channel channel, Handler<DecoderException> receiver) {
         ContextInternal loop = ContextInternal.current();
-        channel.pipeline().addBefore(HANDLER, null, new Utf8FrameValidator(false));
+        channel.pipeline().addBefore(HANDLER, null, new TextFrameValidator());
         channel.pipeline().addBefore(HANDLER, null, new ChannelInboundHandlerAdapter() {
             @Override
             public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
