@@ -3,7 +3,6 @@ package io.headrace.server;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
-import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,12 +15,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClient;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientRequest;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -38,7 +31,6 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -239,110 +231,6 @@ final class SecuredClusterIT {
             presented = await(client.connect(port, LOOPBACK)).peerCertificates().get(0);
             await(client.close());
         } while (!presented.equals(expected));
-    }
-
-    /** A store-only node writes to the audit stream even though it serves no controller requests. */
-    @Test
-    void auditsEventsOnStoreOnlyNode() throws Exception {
-        Path security = directory.resolve("security");
-        assertSucceeds("cluster", "certificate", LOOPBACK, "--directory", security.toString());
-        List<Integer> ports = freePorts(2);
-        String zooKeeper = LOOPBACK + ":" + ports.get(0);
-        List<ServerProcess> started = new ArrayList<>();
-        try {
-            started.add(
-                    startSecured(security, "zookeeper", "--port", ports.get(0).toString()));
-            started.get(0).awaitReady();
-            started.add(startSecured(
-                    security,
-                    "bookie",
-                    "--bookie-http-port",
-                    "0",
-                    "--port",
-                    ports.get(1).toString(),
-                    "--zookeeper",
-                    zooKeeper));
-            started.get(1).awaitReady();
-            started.add(startNode(security, zooKeeper, "controller", LOOPBACK));
-            started.add(startNode(security, zooKeeper, "store", "localhost"));
-            ReadyLine ready = started.get(2).awaitReady();
-            int http = Endpoint.parse(started.get(3).awaitReady().http()).port();
-            assertThat(anonymousStatus(http, security)).isEqualTo(401);
-
-            eventually("the refused login is audited", () -> readAuditEvents(ready)
-                    .anyMatch(event -> event.getString("event").equals("login-refused")
-                            && event.getString("server").equals("localhost")));
-        } finally {
-            Collections.reverse(started);
-            started.forEach(ServerProcess::close);
-        }
-    }
-
-    private ServerProcess startSecured(Path security, String... command) throws Exception {
-        List<String> all = new ArrayList<>(Arrays.asList(command));
-        all.addAll(List.of(
-                "--data",
-                Files.createTempDirectory(directory, command[0]).toString(),
-                "--security",
-                "on",
-                "--cluster-certificate",
-                security.resolve(LOOPBACK + ".pem").toString()));
-        return ServerProcess.start(directory, all.toArray(new String[0]));
-    }
-
-    private ServerProcess startNode(Path security, String zooKeeper, String role, String advertised) throws Exception {
-        List<Integer> ports = freePorts(4);
-        return startSecured(
-                security,
-                "server",
-                "--segments-partitions",
-                "4",
-                "--streams-partitions",
-                "1",
-                "--node",
-                role,
-                "--roles",
-                role,
-                "--advertised-host",
-                advertised,
-                "--zookeeper",
-                zooKeeper,
-                "--bookies",
-                "1/1/1",
-                "--session-timeout",
-                "30s",
-                "--tier2",
-                directory.resolve("tier2").toUri().toString(),
-                "--controller-port",
-                ports.get(0).toString(),
-                "--store-port",
-                ports.get(1).toString(),
-                "--http-port",
-                ports.get(2).toString(),
-                "--bus-port",
-                ports.get(3).toString());
-    }
-
-    /** Returns the HTTP status of an unauthenticated request. */
-    private int anonymousStatus(int port, Path security) {
-        HttpClientOptions options = new HttpClientOptions()
-                .setSsl(true)
-                .setTrustOptions(new PemTrustOptions()
-                        .addCertPath(
-                                security.resolve(GeneratedCertificates.CA_FILE).toString()));
-        HttpClient client = vertx.createHttpClient(options);
-        int status = await(client.request(HttpMethod.GET, port, "localhost", "/metrics")
-                .compose(HttpClientRequest::send)
-                .map(HttpClientResponse::statusCode));
-        await(client.close());
-        return status;
-    }
-
-    private Stream<JsonObject> readAuditEvents(ReadyLine ready) throws Exception {
-        try (ServerProcess audit = asAdministrator(ready, "audit", "--output", "json")) {
-            assertThat(audit.awaitExit()).as(audit.toString()).isZero();
-            return audit.output().lines().map(JsonObject::new);
-        }
     }
 
     private void assertSucceeds(ReadyLine ready, String... command) throws Exception {

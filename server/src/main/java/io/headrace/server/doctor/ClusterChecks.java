@@ -2,7 +2,6 @@
 package io.headrace.server.doctor;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.QuorumDetector;
@@ -22,6 +21,7 @@ import io.headrace.verticles.zookeeper.ClusterException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +76,7 @@ final class ClusterChecks {
             checkPartitionCount(Settings.SEGMENTS_PARTITIONS, facts.get().segmentsPartitions(), findings);
             checkPartitionCount(Settings.STREAMS_PARTITIONS, facts.get().streamsPartitions(), findings);
             Map<String, NodeInfo> nodes = new TreeMap<>(admin.view().nodes());
-            checkRoles(nodes, findings);
+            checkNodeCount(nodes.values(), facts.get().segmentsPartitions(), findings);
             Optional<Path> trust = settings.get(Settings.SECURITY) == Settings.Security.PROXY
                     ? settings.get(Settings.TLS_TRUST)
                     : certificate.map(ProcessCertificate::caFile);
@@ -253,25 +253,18 @@ final class ClusterChecks {
         }
     }
 
-    static void checkRoles(Map<String, NodeInfo> nodes, Findings findings) {
-        for (Role role : List.of(Role.STORE, Role.CONTROLLER)) {
-            if (nodes.values().stream().noneMatch(node -> node.roles().contains(role) && node.weight() > 0)) {
-                findings.problem(
-                        "nodes",
-                        "no live " + role.text() + " node can own partitions",
-                        "start a node with this role, or restore the weight of a drained node");
-            }
+    static void checkNodeCount(Collection<NodeInfo> nodes, int segmentsPartitions, Findings findings) {
+        long owners = nodes.stream().filter(node -> node.weight() > 0).count();
+        if (owners == 0) {
+            findings.problem(
+                    "nodes", "no live node can own partitions", "start a node, or restore the weight of a drained node");
         }
     }
 
     private static void checkNode(NodeInfo node, int nodes, Optional<CommandLogin> login, Findings findings) {
         checkDisk(node, findings);
-        if (node.roles().contains(Role.CONTROLLER)) {
-            checkAddress(node, "controller", node.controller(), Settings.ADVERTISED_CONTROLLER.name(), nodes, findings);
-        }
-        if (node.roles().contains(Role.STORE)) {
-            checkStore(node, nodes, login, findings);
-        }
+        checkAddress(node, "controller", node.controller(), Settings.ADVERTISED_CONTROLLER.name(), nodes, findings);
+        checkStore(node, nodes, login, findings);
         checkAddress(node, "HTTP port", node.http(), Settings.ADVERTISED_HTTP.name(), nodes, findings);
         checkAddress(node, "event bus", node.bus(), Settings.ADVERTISED_BUS.name(), nodes, findings);
     }
@@ -305,9 +298,6 @@ final class ClusterChecks {
             int nodes,
             Function<Endpoint, Optional<String>> probe,
             Findings findings) {
-        if (endpoint.port() == 0) {
-            return;
-        }
         String remedy = "correct --" + setting + " or --" + Settings.ADVERTISED_HOST.name() + " on that node";
         Optional<String> failure = probe.apply(endpoint);
         String check = node.id() + ", " + listener;

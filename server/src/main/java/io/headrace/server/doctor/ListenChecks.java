@@ -2,7 +2,6 @@
 package io.headrace.server.doctor;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.server.StartException;
 import io.headrace.server.ports.ListenerConfig;
 import io.headrace.server.settings.Setting;
@@ -12,7 +11,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -37,19 +35,11 @@ final class ListenChecks {
         checkAdvertised(settings, exposure, isClusterNode, findings);
     }
 
-    /**
-     * Maps each port setting to its advertised address setting. A cluster node has only the listeners required by its
-     * roles.
-     */
+    /** Maps each port setting to its advertised address setting. */
     static Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners(Settings settings, boolean isClusterNode) {
-        Set<Role> roles = isClusterNode ? settings.get(Settings.ROLES) : EnumSet.allOf(Role.class);
         Map<Setting<Integer>, Setting<Optional<Endpoint>>> listeners = new LinkedHashMap<>();
-        if (roles.contains(Role.CONTROLLER)) {
-            listeners.put(Settings.CONTROLLER_PORT, Settings.ADVERTISED_CONTROLLER);
-        }
-        if (roles.contains(Role.STORE)) {
-            listeners.put(Settings.STORE_PORT, Settings.ADVERTISED_STORE);
-        }
+        listeners.put(Settings.CONTROLLER_PORT, Settings.ADVERTISED_CONTROLLER);
+        listeners.put(Settings.STORE_PORT, Settings.ADVERTISED_STORE);
         listeners.put(Settings.HTTP_PORT, Settings.ADVERTISED_HTTP);
         if (isClusterNode) {
             listeners.put(Settings.BUS_PORT, Settings.ADVERTISED_BUS);

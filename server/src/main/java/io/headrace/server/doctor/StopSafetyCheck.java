@@ -2,7 +2,6 @@
 package io.headrace.server.doctor;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
@@ -206,13 +205,9 @@ public final class StopSafetyCheck {
 
     private void checkNodes(Machine machine, Set<String> obstacles) {
         ClusterView view = cluster.view();
-        for (Role role : List.of(Role.STORE, Role.CONTROLLER)) {
-            if (view.nodesWithRole(role).stream()
-                    .noneMatch(node -> !machine.has(node.bus().host())
-                            && node.weight() > 0
-                            && node.faults().isEmpty())) {
-                obstacles.add("without " + machine + ", no healthy " + role.text() + " node could own partitions");
-            }
+        if (view.nodes().values().stream()
+                .noneMatch(node -> !machine.has(node.bus().host()) && node.weight() > 0 && node.faults().isEmpty())) {
+            obstacles.add("without " + machine + ", no healthy node could own partitions");
         }
         if (view.owners().size() < cluster.partitions()) {
             obstacles.add("some partitions have no owner; wait for headrace cluster rebalance");

@@ -1,15 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.AssignmentPlanner;
+import io.headrace.verticles.cluster.ClusterPartitions;
 import io.headrace.verticles.cluster.ClusterView;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** Finds partitions that are not on their target node. Nodes move these automatically, a few at a time. */
 public final class PendingMoves {
@@ -23,12 +21,12 @@ public final class PendingMoves {
      * @param streamsPartitions the number of streams partitions in the cluster
      */
     public static SortedMap<String, String> of(int segmentsPartitions, int streamsPartitions, ClusterView view) {
-        List<String> segments = NodePartitions.segmentsNames(segmentsPartitions);
-        List<String> streams = NodePartitions.streamsNames(streamsPartitions);
+        ClusterPartitions partitions = new ClusterPartitions(
+                NodePartitions.segmentsNames(segmentsPartitions), NodePartitions.streamsNames(streamsPartitions));
         Map<String, String> targets =
-                AssignmentPlanner.targets(Map.of(Role.STORE, segments, Role.CONTROLLER, streams), view);
+                AssignmentPlanner.targets(partitions, view);
         SortedMap<String, String> moves = new TreeMap<>();
-        Stream.concat(segments.stream(), streams.stream()).forEach(partition -> {
+        partitions.all().forEach(partition -> {
             String owner = view.owners().getOrDefault(partition, "nobody");
             String target = targets.getOrDefault(partition, owner);
             if (!view.owners().containsKey(partition) || !owner.equals(target)) {

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.LostBookieRecovery;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
@@ -31,7 +30,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** Shows cluster status, moves partitions and recovers lost bookies for {@link ClusterCommands}. All methods block. */
 public final class ClusterOperations {
@@ -68,7 +66,7 @@ public final class ClusterOperations {
             Map<String, List<String>> owned = new TreeMap<>();
             view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
                     .add(partition));
-            out.printf("%-20s %-26s %6s  %-22s %s%n", "NODE", "ROLES", "WEIGHT", "CONTROLLER", "PARTITIONS");
+            out.printf("%-20s %6s  %-22s %s%n", "NODE", "WEIGHT", "CONTROLLER", "PARTITIONS");
             new TreeMap<>(view.nodes())
                     .values()
                     .forEach(node -> print(node, names.apply(owned.getOrDefault(node.id(), List.of()))));
@@ -114,9 +112,8 @@ public final class ClusterOperations {
     }
 
     private void print(NodeInfo node, String partitions) {
-        String roles = node.roles().stream().sorted().map(Role::text).collect(Collectors.joining(","));
         String weight = node.weight() == 0 ? "drain" : Integer.toString(node.weight());
-        out.printf("%-20s %-26s %6s  %-22s %s%n", node.id(), roles, weight, node.controller(), partitions);
+        out.printf("%-20s %6s  %-22s %s%n", node.id(), weight, node.controller(), partitions);
     }
 
     private void printRejections(NodeInfo node) {

@@ -210,8 +210,7 @@ public final class ClusterMembership {
         };
         Duration timeout = awaitsBalance ? STARTUP_TIMEOUT.multipliedBy(2) : STARTUP_TIMEOUT.dividedBy(2);
         if (!await(isServing, System.nanoTime() + timeout.toNanos())) {
-            LOG.warn("Some partitions are not serving yet; run headrace cluster status to check that every"
-                    + " role has a node");
+            LOG.warn("Some partitions are not serving yet; see headrace cluster status");
         }
     }
 

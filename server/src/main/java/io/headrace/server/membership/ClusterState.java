@@ -2,11 +2,11 @@
 package io.headrace.server.membership;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.AssignmentPlanner;
+import io.headrace.verticles.cluster.ClusterPartitions;
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
@@ -14,7 +14,6 @@ import io.headrace.verticles.control.EndpointDirectory;
 import io.headrace.verticles.host.PartitionRouter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -134,7 +133,7 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
 
     @Override
     public List<Endpoint> controllers() {
-        return view.nodesWithRole(Role.CONTROLLER).stream()
+        return view.nodes().values().stream()
                 .map(NodeInfo::controller)
                 .sorted((one, other) -> one.toString().compareTo(other.toString()))
                 .toList();
@@ -178,7 +177,7 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
     }
 
     private Optional<NodeInfo> nextOwner(ClusterView snapshot, String partition) {
-        return Optional.ofNullable(AssignmentPlanner.targets(Map.of(Role.STORE, segmentsNames), snapshot)
+        return Optional.ofNullable(AssignmentPlanner.targets(new ClusterPartitions(segmentsNames, List.of()), snapshot)
                         .get(partition))
                 .map(snapshot.nodes()::get);
     }

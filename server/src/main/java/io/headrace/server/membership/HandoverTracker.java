@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.membership;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +37,7 @@ public final class HandoverTracker {
     }
 
     void onViewChanged(ClusterView view) {
-        boolean hasSuccessor = view.nodesWithRole(Role.STORE).stream().anyMatch(node -> node.weight() > 0);
+        boolean hasSuccessor = view.nodes().values().stream().anyMatch(node -> node.weight() > 0);
         for (String partition : partitions) {
             boolean stays =
                     view.ownerOf(partition).filter(node -> node.weight() > 0).isPresent();

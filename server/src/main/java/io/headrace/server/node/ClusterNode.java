@@ -2,8 +2,6 @@
 package io.headrace.server.node;
 
 import io.headrace.client.HeadraceClient;
-import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -73,7 +71,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -96,10 +93,12 @@ public final class ClusterNode {
     /** Maximum number of concurrent handovers per node. */
     private static final int MAX_CONCURRENT_HANDOVERS = 2;
 
+    private static final List<Setting<Integer>> PORTS =
+            List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT, Settings.BUS_PORT);
+
     private final Settings settings;
     private final StartedComponents started;
     private final ListenerConfig listenerConfig;
-    private final Set<Role> roles;
     private final int sessionMillis;
     private final String zooKeeper;
 
@@ -112,14 +111,13 @@ public final class ClusterNode {
     private final Listeners listeners;
     private final AdvertisedAddresses advertised;
 
-    /** Set when the listeners start, if the node is a gateway. */
+    /** Set when the listeners start. */
     private Optional<HeadraceClient> gatewayClient = Optional.empty();
 
     private ClusterNode(Settings settings, StartedComponents started) {
         this.settings = settings;
         this.started = started;
         this.listenerConfig = ListenerConfig.of(settings);
-        this.roles = settings.get(Settings.ROLES);
         this.sessionMillis = (int) settings.get(Settings.SESSION_TIMEOUT).toMillis();
         this.zooKeeper = settings.get(Settings.ZOOKEEPER)
                 .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.ZOOKEEPER.name()
@@ -162,7 +160,7 @@ public final class ClusterNode {
 
     private ServerAddresses compose(boolean awaitsBalance) throws IOException, InterruptedException {
         // Fail fast if a port is in use.
-        PreboundPorts.of(settings, ports()).close();
+        PreboundPorts.of(settings, PORTS).close();
         DataDirectory directory = started.add(
                 "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
         Path data = directory.path();
@@ -279,20 +277,7 @@ public final class ClusterNode {
         all.streams.setFeatureLevel(formats::level);
     }
 
-    /** Returns the port settings for this node's roles. */
-    private List<Setting<Integer>> ports() {
-        List<Setting<Integer>> ports = new ArrayList<>();
-        if (roles.contains(Role.CONTROLLER)) {
-            ports.add(Settings.CONTROLLER_PORT);
-        }
-        if (roles.contains(Role.STORE)) {
-            ports.add(Settings.STORE_PORT);
-        }
-        ports.addAll(List.of(Settings.HTTP_PORT, Settings.BUS_PORT));
-        return ports;
-    }
-
-    /** Starts the listeners for this node's roles and returns the node information to register. */
+    /** Starts the listeners and returns the node information to register. */
     private NodeInfo startListeners(
             ClusteredVertx.JoinResult joined,
             String id,
@@ -301,16 +286,15 @@ public final class ClusterNode {
             IntegrityRoutes integrity)
             throws InterruptedException {
         Vertx vertx = joined.vertx();
-        int storePort = roles.contains(Role.STORE) ? server.startStore() : 0;
-        int controllerPort = roles.contains(Role.CONTROLLER) ? startController(server, all) : 0;
+        int storePort = server.startStore();
+        int controllerPort = startController(server, all);
         int httpPort = server.startHttp(gatewayRoutes(vertx, id, all, controllerPort, server, integrity));
         NodeInfo node = new NodeInfo(
                 id,
-                roles.contains(Role.STORE) ? advertised.store(storePort) : disabledEndpoint(),
-                roles.contains(Role.CONTROLLER) ? advertised.controller(controllerPort) : disabledEndpoint(),
+                advertised.store(storePort),
+                advertised.controller(controllerPort),
                 advertised.http(httpPort),
                 advertised.bus(joined.busPort()),
-                roles,
                 settings.get(Settings.WEIGHT));
         return listeners.withInternalAddresses(node, storePort, httpPort);
     }
@@ -325,44 +309,22 @@ public final class ClusterNode {
         return control.port();
     }
 
-    /**
-     * Creates the gateway routes.
-     *
-     * @param controllerPort the local controller port, or 0 to start an internal controller for the gateway
-     */
     private Listeners.Routes gatewayRoutes(
             Vertx vertx,
             String node,
             AllPartitions all,
             int controllerPort,
             ServerAssembly server,
-            IntegrityRoutes integrity)
-            throws InterruptedException {
-        boolean isGateway = roles.contains(Role.GATEWAY);
-        if (!isGateway && controllerPort == 0 && security.audit().isEmpty()) {
-            return router -> {};
-        }
+            IntegrityRoutes integrity) {
         HeadraceClient client = listeners.createInternalClient(
-                controllerPort == 0
-                        ? listeners.startInternalController(vertx, all.streams, all.segments, all.state)
-                        : listenerConfig.localControllerUri(controllerPort, security.advertisesTls()),
+                listenerConfig.localControllerUri(controllerPort, security.advertisesTls()),
                 () -> all.state.view().nodes().values());
-        if (controllerPort != 0) {
-            server.superviseReaderGroups(client);
-        }
-        if (!isGateway) {
-            return router -> {};
-        }
+        server.superviseReaderGroups(client);
         gatewayClient = Optional.of(client);
         return server.gatewayRoutes(client, integrity, List::of, router -> {
             NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::view, security);
             WeightRoute.mount(router, listeners.gatewayVertx(), zooKeeper);
         });
-    }
-
-    /** Returns the placeholder address for a listener that this node does not run. */
-    private Endpoint disabledEndpoint() {
-        return new Endpoint(listenerConfig.advertised(), 0);
     }
 
     private static ClusterMonitor startMonitor(
@@ -441,7 +403,7 @@ public final class ClusterNode {
             throws InterruptedException {
         AssignmentCoordinator coordinator = new AssignmentCoordinator(
                 nodeId,
-                partitions.namesByRole(),
+                partitions.names(),
                 settings.get(Settings.BALANCE_THRESHOLD) / 100.0,
                 System::currentTimeMillis,
                 registry::store);
@@ -487,7 +449,7 @@ public final class ClusterNode {
             }
         };
         return new PartitionOwnershipManager(
-                nodeId, partitions.namesByRole(), registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
+                nodeId, partitions.names(), registry, lifecycle, loop, MAX_CONCURRENT_HANDOVERS);
     }
 
     /** Avoids a periodic timer, which would run all missed checks at once after a pause. */

@@ -61,7 +61,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
 import java.net.BindException;
-import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collection;
@@ -199,34 +198,6 @@ public final class Listeners {
         deploy(vertx, Settings.CONTROLLER_PORT, () -> vertx.deployVerticle(control));
         boundPorts.put(Settings.ADVERTISED_CONTROLLER, control.port());
         return control;
-    }
-
-    /** Starts an internal controller on an ephemeral loopback port and returns its URI. */
-    URI startInternalController(
-            Vertx vertx,
-            PartitionRouter<StreamCommand, StreamReply> streams,
-            PartitionRouter<SegmentCommand, SegmentReply> segments,
-            EndpointDirectory directory)
-            throws InterruptedException {
-        if (security.isBehindTlsProxy()) {
-            // A client cannot combine a plaintext controller with segment stores behind TLS.
-            throw new StartException(
-                    "with --security proxy and --tls-trust, every node must run a controller: remove --roles");
-        }
-        String host = InetAddress.getLoopbackAddress().getHostAddress();
-        ControlVerticle control = new ControlVerticle(
-                new ControlOptions(host, 0, limits.perListener()),
-                streams,
-                segments,
-                directory,
-                security.access(),
-                security.tls());
-        String id = Await.result("starting the internal controller", vertx.deployVerticle(control), OPEN_TIMEOUT);
-        started.add(
-                "internal controller",
-                id,
-                i -> Await.stopped("closing the listener", vertx.undeploy(i), CLOSE_TIMEOUT));
-        return URI.create((security.tls().isEnabled() ? "tls://" : "tcp://") + new Endpoint(host, control.port()));
     }
 
     /** Additional HTTP routes to serve alongside {@code /health}. Mounted once per gateway instance, on its event loop. */

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.partition;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.LoadOptions;
@@ -20,12 +19,12 @@ import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterPartitions;
 import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -91,9 +90,8 @@ public final class NodePartitions {
         return streamsNames(streams.count());
     }
 
-    /** Returns all partition names, by the role that is required to own them. */
-    public Map<Role, List<String>> namesByRole() {
-        return Map.of(Role.STORE, segmentsNames(), Role.CONTROLLER, streamsNames());
+    public ClusterPartitions names() {
+        return new ClusterPartitions(segmentsNames(), streamsNames());
     }
 
     /** Returns the names of all partitions in a cluster. */

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.storage;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
@@ -144,20 +143,15 @@ public final class ClusterStorage {
 
     /**
      * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
-     * partitions that it cannot open. Gateway-only nodes skip the check.
+     * partitions that it cannot open.
      */
     private BookKeeperLogStore connectAndVerifyLogs() throws InterruptedException {
         BookKeeperLogStore logs = BookKeeperLogStore.connect(
                 logOptions(), CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD));
         try {
-            if (settings.get(Settings.ROLES).contains(Role.STORE)
-                    || settings.get(Settings.ROLES).contains(Role.CONTROLLER)) {
-                logs.verifyWritable();
-                logs.monitorBookies();
-                settings.get(Settings.ZONE)
-                        .of(ListenerConfig.of(settings).advertised())
-                        .ifPresent(logs::preferZone);
-            }
+            logs.verifyWritable();
+            logs.monitorBookies();
+            settings.get(Settings.ZONE).of(ListenerConfig.of(settings).advertised()).ifPresent(logs::preferZone);
             return logs;
         } catch (LogException | InterruptedException e) {
             logs.close();

@@ -5,7 +5,6 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.server.TestServer;
@@ -25,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -191,12 +189,7 @@ final class DoctorTest {
     }
 
     @Test
-    void checksOnlyPortsOfConfiguredRoles() throws Exception {
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String port = Integer.toString(other.getLocalPort());
-            ListenChecks.run(settings("roles", "gateway", "store-port", port, "controller-port", port), true, findings);
-            assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
-        }
+    void reportsPortOfTwoListeners() throws Exception {
         String free = Integer.toString(TestPorts.next());
         ListenChecks.run(settings("store-port", free, "http-port", free), false, findings);
         assertFinding(Level.PROBLEM, "http port", "is already assigned to another listener");
@@ -312,11 +305,11 @@ final class DoctorTest {
             assertFinding(Level.PROBLEM, "bookies", "not enough writable bookies: 1 available, but 2/2/2 requires 2");
             ClusterChecks.checkBookies(List.of(one, one), two, findings);
             assertFinding(Level.WARNING, "bookies", "writes stop if one bookie fails");
-            NodeInfo node = new NodeInfo("n1", reachable, reachable, reachable, reachable, EnumSet.of(Role.GATEWAY), 1);
+            NodeInfo node = new NodeInfo("n1", reachable, reachable, reachable, reachable, 1);
             ClusterChecks.checkAddress(node, "event bus", reachable, "advertised-bus", 2, findings);
             assertFinding(Level.WARNING, "n1, event bus", "unless all 2 nodes");
-            ClusterChecks.checkRoles(Map.of("n1", node), findings);
-            assertFinding(Level.PROBLEM, "nodes", "no live controller node");
+            ClusterChecks.checkNodeCount(List.of(node.withWeight(0)), 24, findings);
+            assertFinding(Level.PROBLEM, "nodes", "no live node");
         }
         Endpoint unreachable = new Endpoint("127.0.0.1", closed);
         ClusterChecks.checkBookies(
@@ -326,7 +319,7 @@ final class DoctorTest {
         assertFinding(Level.WARNING, "bookie", "b5 is not running");
         assertFinding(Level.PROBLEM, "bookie", "b4 is not running");
         NodeInfo node =
-                new NodeInfo("n2", unreachable, unreachable, unreachable, unreachable, EnumSet.allOf(Role.class), 1);
+                new NodeInfo("n2", unreachable, unreachable, unreachable, unreachable, 1);
         ClusterChecks.checkAddress(node, "store", unreachable, "advertised-store", 2, findings);
         assertFinding(Level.PROBLEM, "n2, store", "correct --advertised-store or --advertised-host on that node");
         ClusterChecks.checkDisk(node.withRejected(Set.of("segments-1")), findings);

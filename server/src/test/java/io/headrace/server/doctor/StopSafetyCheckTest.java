@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.health.Problem;
 import io.headrace.server.settings.Quorums;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.ReportedProblem;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +47,7 @@ final class StopSafetyCheckTest {
             addBookie("b" + number, address.host());
             nodes.put(
                     address.host(),
-                    new NodeInfo(address.host(), address, address, address, address, EnumSet.allOf(Role.class), 1));
+                    new NodeInfo(address.host(), address, address, address, address, 1));
         }
     }
 
@@ -124,7 +122,7 @@ final class StopSafetyCheckTest {
         assertOnlyFirstMayStop("storage_fails");
         nodes.remove("m3");
         nodes.compute("m1", (id, node) -> node.withFaults(Set.of("disk")));
-        assertOnlyFirstMayStop("no healthy store node");
+        assertOnlyFirstMayStop("no healthy node");
     }
 
     @Test

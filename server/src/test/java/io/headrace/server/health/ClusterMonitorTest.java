@@ -4,7 +4,6 @@ package io.headrace.server.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
@@ -13,7 +12,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -45,7 +43,7 @@ final class ClusterMonitorTest {
             () -> clock);
 
     private void addNode(String id, int bus) {
-        nodes.put(id, new NodeInfo(id, PORT, PORT, PORT, new Endpoint("host.test", bus), EnumSet.allOf(Role.class), 1));
+        nodes.put(id, new NodeInfo(id, PORT, PORT, PORT, new Endpoint("host.test", bus), 1));
     }
 
     private JsonObject check() {

@@ -4,7 +4,6 @@ package io.headrace.server.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.health.PendingMoves;
 import io.headrace.verticles.cluster.ClusterMetadata;
@@ -39,7 +38,7 @@ final class ClusterCommandsTest {
 
     private static NodeInfo node(String id, int weight) {
         Endpoint endpoint = new Endpoint("here", 1);
-        return new NodeInfo(id, endpoint, endpoint, endpoint, endpoint, Set.of(Role.STORE, Role.CONTROLLER), weight);
+        return new NodeInfo(id, endpoint, endpoint, endpoint, endpoint, weight);
     }
 
     @Test

@@ -4,7 +4,6 @@ package io.headrace.server.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
@@ -14,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -110,7 +108,7 @@ final class ClusterStateTest {
         state.onViewChanged(before);
         assertThat(state.ownerOf(partition)).isNull();
         Map<String, NodeInfo> nodes = new HashMap<>(before.nodes());
-        nodes.put("b", new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.CONTROLLER), 1));
+        nodes.put("b", new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, 0));
         state.onViewChanged(new ClusterView(1, nodes, before.owners()));
         assertThat(state.ownerOf(partition)).isEqualTo("a");
     }
@@ -125,13 +123,13 @@ final class ClusterStateTest {
 
     /** Returns a view in which node a is draining and node b is active. */
     private static ClusterView drainingView(String owner) {
-        NodeInfo a = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, Set.of(Role.STORE), 0);
-        NodeInfo b = new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, Set.of(Role.STORE), 1);
+        NodeInfo a = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, 0);
+        NodeInfo b = new NodeInfo("b", OTHER, OTHER, OTHER, OTHER, 1);
         return new ClusterView(1, Map.of("a", a, "b", b), Map.of(NodePartitions.segmentsName(0), owner));
     }
 
     private static ClusterView view(long session) {
-        NodeInfo node = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, Set.of(Role.STORE), 1);
+        NodeInfo node = new NodeInfo("a", STORE, OTHER, OTHER, OTHER, 1);
         return new ClusterView(session, Map.of("a", node), Map.of(NodePartitions.segmentsName(0), "a"));
     }
 }

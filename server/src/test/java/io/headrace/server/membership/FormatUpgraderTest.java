@@ -4,7 +4,6 @@ package io.headrace.server.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.host.FeatureLevel;
@@ -12,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -93,7 +91,7 @@ class FormatUpgraderTest {
 
     private NodeInfo node(String id, FeatureLevel level) {
         Endpoint any = new Endpoint("host", 1);
-        NodeInfo node = new NodeInfo(id, any, any, any, any, Set.of(Role.STORE), drained.contains(id) ? 0 : 1);
+        NodeInfo node = new NodeInfo(id, any, any, any, any, drained.contains(id) ? 0 : 1);
         return NodeInfo.fromJson(node.toJson().put("level", level.number()));
     }
 }

@@ -4,13 +4,11 @@ package io.headrace.server.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +64,6 @@ final class HandoverTrackerTest {
 
     private static NodeInfo node(String id, int weight) {
         Endpoint address = new Endpoint(id, 1);
-        return new NodeInfo(id, address, address, address, address, Set.of(Role.STORE), weight);
+        return new NodeInfo(id, address, address, address, address, weight);
     }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
@@ -23,15 +22,12 @@ import io.headrace.verticles.host.PartitionRouter;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.SessionFile;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -164,17 +160,6 @@ final class ClusterNodeTest {
                 "assign a different port");
     }
 
-    @Test
-    void ignoresPortConflictForDisabledRole(@TempDir Path directory) throws Exception {
-        Path file = Files.createFile(directory.resolve("file"));
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String port = Integer.toString(other.getLocalPort());
-            // Failing at the next startup step proves that the port check passed.
-            assertStartFails(
-                    file, Map.of("roles", "controller", "store-port", port), "the data directory", "is a file");
-        }
-    }
-
     private static void assertStartFails(Path data, Map<String, String> overrides, String... fragments) {
         Map<String, String> values = new HashMap<>(overrides);
         for (String port : List.of("controller-port", "store-port", "http-port", "bus-port")) {
@@ -220,7 +205,7 @@ final class ClusterNodeTest {
         ClusterState state =
                 new ClusterState("a", PartitionRouter.ofSegments(PartitionRouter.evenTable(1)), List.of(partition));
         Endpoint endpoint = new Endpoint("here", 1);
-        NodeInfo self = new NodeInfo("a", endpoint, endpoint, endpoint, endpoint, Set.of(Role.STORE), 1);
+        NodeInfo self = new NodeInfo("a", endpoint, endpoint, endpoint, endpoint, 1);
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
                 ClusterAdmin admin = ClusterAdmin.connect(ensemble.connectString(), 60_000);
                 ZooKeeperRegistry registry = ZooKeeperRegistry.start(

@@ -36,7 +36,7 @@ final class ClusterStatusTest {
             cluster.startEnsemble();
             cluster.startNode();
             cluster.createStream("s/a");
-            cluster.startNode("roles", "store");
+            cluster.startNode();
             cluster.expect(0, "cluster rebalance");
             String doctor = "doctor --controller " + cluster.firstNode().controller();
             assertThat(cluster.awaitOutput(doctor, " 0 problems").exitCode()).isZero();
@@ -45,7 +45,7 @@ final class ClusterStatusTest {
             cluster.stopNodes();
             cluster.corruptLogDescriptor("segments-0");
             cluster.startNode();
-            ServerAddresses second = cluster.startNode("roles", "store");
+            ServerAddresses second = cluster.startNode();
             cluster.expect(0, "cluster drain node-0");
             String reason = "node-1, segments-0";
             assertThat(cluster.awaitOutput("cluster status", reason).output())

@@ -181,11 +181,11 @@ final class DamagedChunkTest {
 
     @Test
     void verifyCoversOtherNodesAndFailsForPartitionWithoutOwner() throws Exception {
-        cluster.startNode("scrub-rate-mib", "0", "roles", "controller,gateway");
+        cluster.startNode("scrub-rate-mib", "0", "weight", "0");
         assertThat(cluster.expect(1, "verify --timeout 2s"))
                 .contains("not all partitions could be checked", "segments-1");
 
-        cluster.startNode("scrub-rate-mib", "0", "roles", "store");
+        cluster.startNode("scrub-rate-mib", "0");
         JsonObject report = new JsonObject(
                 cluster.expect(1, "verify -o json").lines().findFirst().orElseThrow());
         assertThat(report.getJsonArray("uncheckedPartitions")).isEmpty();

@@ -161,7 +161,7 @@ final class NodesTest {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             zooKeeper = ensemble.connectString();
             Map<String, String> options = options("g");
-            options.put("roles", "gateway");
+            options.put("weight", "0");
             try (Node a = start(options("a"));
                     Node b = start(options("b"));
                     Node gateway = start(options)) {
@@ -189,7 +189,7 @@ final class NodesTest {
                     "internal-host",
                     "localhost"));
             Map<String, String> options = options("g");
-            options.put("roles", "gateway");
+            options.put("weight", "0");
             try (Node a = start(hidden);
                     Node gateway = start(options)) {
                 assertThat(a.server().addresses().store()).isEqualTo("balancer.invalid:1");

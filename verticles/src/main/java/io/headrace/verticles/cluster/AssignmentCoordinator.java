@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.codecs.node.Role;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,7 +43,7 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
     private record Received(NodeLoad load, long round) {}
 
     private final String nodeId;
-    private final Map<Role, List<String>> partitionsByRole;
+    private final ClusterPartitions partitions;
     private final double threshold;
     private final LongSupplier clock;
     private final Consumer<PartitionAssignment> store;
@@ -63,12 +62,12 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
      */
     public AssignmentCoordinator(
             String nodeId,
-            Map<Role, List<String>> partitionsByRole,
+            ClusterPartitions partitions,
             double threshold,
             LongSupplier clock,
             Consumer<PartitionAssignment> store) {
         this.nodeId = nodeId;
-        this.partitionsByRole = Map.copyOf(partitionsByRole);
+        this.partitions = partitions;
         this.threshold = threshold;
         this.clock = clock;
         this.store = store;
@@ -159,7 +158,7 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
 
     /** Returns whether the stored assignment was outdated. */
     private boolean storeMembershipChanges() {
-        PartitionAssignment adapted = AssignmentPlanner.adapt(partitionsByRole, view, clock.getAsLong());
+        PartitionAssignment adapted = AssignmentPlanner.adapt(partitions, view, clock.getAsLong());
         if (adapted.equals(view.assignment())) {
             return false;
         }
@@ -170,11 +169,11 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
     /** Counts each partition on its target node, so that moves in progress are not planned twice. */
     private List<LoadBalancer.Candidate> candidates() {
         Map<String, Map<String, Double>> loads = new HashMap<>();
-        AssignmentPlanner.targets(partitionsByRole, view)
+        AssignmentPlanner.targets(partitions, view)
                 .forEach((partition, node) -> loads.computeIfAbsent(node, id -> new HashMap<>())
                         .put(partition, averages.getOrDefault(partition, 0.0)));
         List<LoadBalancer.Candidate> candidates = new ArrayList<>();
-        for (NodeInfo node : AssignmentPlanner.eligible(view, Role.STORE)) {
+        for (NodeInfo node : AssignmentPlanner.eligible(view)) {
             Received report = reports.get(node.id());
             if (report != null && !view.assignment().member(node.id()).isFlapping()) {
                 candidates.add(
@@ -192,7 +191,7 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
 
     /** Returns the segments partitions that are on their assigned node and have not moved recently. */
     private Set<String> movable(Set<String> cooling) {
-        Set<String> movable = new HashSet<>(partitionsByRole.getOrDefault(Role.STORE, List.of()));
+        Set<String> movable = new HashSet<>(partitions.segments());
         movable.removeAll(cooling);
         movable.removeIf(partition -> view.ownerOf(partition)
                 .filter(owner -> owner.id().equals(view.assignment().nodes().get(partition)))

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.cluster.PartitionAssignment.Member;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,40 +39,32 @@ public final class AssignmentPlanner {
     private final Map<String, String> assigned;
     private final Map<String, String> reasons = new TreeMap<>();
 
-    private AssignmentPlanner(Map<Role, List<String>> partitionsByRole, ClusterView view) {
+    private AssignmentPlanner(ClusterPartitions partitions, ClusterView view) {
         this.view = view;
         this.stored = view.assignment();
         this.flapping = findFlapping(view);
         this.assigned = new HashMap<>(stored.nodes());
-        partitionsByRole.forEach((role, partitions) -> new RolePlan(eligible(view, role)).assign(partitions));
+        new TypePlan(eligible(view)).assign(partitions.segments());
+        new TypePlan(eligible(view)).assign(partitions.streams());
     }
 
-    /**
-     * Returns the ID of the node that should own each partition. Omits partitions for which no node is eligible.
-     *
-     * @param partitionsByRole all partitions of the roles of interest
-     */
-    public static Map<String, String> targets(Map<Role, List<String>> partitionsByRole, ClusterView view) {
-        Map<String, String> assigned = new AssignmentPlanner(partitionsByRole, view).assigned;
+    /** Returns the ID of the node that should own each partition, or an empty map if no node is eligible. */
+    public static Map<String, String> targets(ClusterPartitions partitions, ClusterView view) {
+        Map<String, String> assigned = new AssignmentPlanner(partitions, view).assigned;
         Map<String, String> targets = new HashMap<>();
-        partitionsByRole.forEach((role, partitions) -> {
-            List<NodeInfo> nodes = eligible(view, role);
-            if (!nodes.isEmpty()) {
-                for (String partition : partitions) {
-                    NodeInfo preferred = Objects.requireNonNull(view.nodes().get(assigned.get(partition)));
-                    targets.put(
-                            partition,
-                            Placement.firstAccepting(partition, preferred, nodes)
-                                    .id());
-                }
-            }
-        });
+        List<NodeInfo> nodes = eligible(view);
+        if (!nodes.isEmpty()) {
+            partitions.all().forEach(partition -> {
+                NodeInfo preferred = Objects.requireNonNull(view.nodes().get(assigned.get(partition)));
+                targets.put(partition, Placement.firstAccepting(partition, preferred, nodes).id());
+            });
+        }
         return targets;
     }
 
     /** Returns the assignment to store. It equals the stored one if the membership has not changed. */
-    static PartitionAssignment adapt(Map<Role, List<String>> partitionsByRole, ClusterView view, long nowMillis) {
-        AssignmentPlanner planner = new AssignmentPlanner(partitionsByRole, view);
+    static PartitionAssignment adapt(ClusterPartitions partitions, ClusterView view, long nowMillis) {
+        AssignmentPlanner planner = new AssignmentPlanner(partitions, view);
         PartitionAssignment stored = view.assignment();
         return new PartitionAssignment(
                         stored.version(),
@@ -84,9 +75,9 @@ public final class AssignmentPlanner {
                 .withMoves(planner.moves(nowMillis));
     }
 
-    /** Returns the nodes that can own partitions of a role, sorted by ID. */
-    static List<NodeInfo> eligible(ClusterView view, Role role) {
-        return view.nodesWithRole(role).stream()
+    /** Returns the nodes that can own partitions, sorted by ID. */
+    static List<NodeInfo> eligible(ClusterView view) {
+        return view.nodes().values().stream()
                 .filter(node -> node.weight() > 0)
                 .sorted(Comparator.comparing(NodeInfo::id))
                 .toList();
@@ -146,12 +137,12 @@ public final class AssignmentPlanner {
         reasons.putIfAbsent(partition, reason);
     }
 
-    /** Assigns the partitions of one role. */
-    private final class RolePlan {
+    /** Assigns the partitions of one type. */
+    private final class TypePlan {
         private final List<NodeInfo> nodes;
         private final Map<String, List<String>> shares = new HashMap<>();
 
-        RolePlan(List<NodeInfo> nodes) {
+        TypePlan(List<NodeInfo> nodes) {
             this.nodes = nodes;
             nodes.forEach(node -> shares.put(node.id(), new ArrayList<>()));
         }

@@ -1,10 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.host.FeatureLevel;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -52,13 +50,6 @@ public record ClusterView(
     /** Returns the incarnation of a live node, or 0 if it is unknown. */
     public long incarnationOf(String node) {
         return incarnations.getOrDefault(node, 0L);
-    }
-
-    /** Returns the live nodes with the given role. */
-    public List<NodeInfo> nodesWithRole(Role role) {
-        return nodes.values().stream()
-                .filter(node -> node.roles().contains(role))
-                .toList();
     }
 
     /** Returns the owner of a partition, or empty if it has no owner or the owner has just stopped. */

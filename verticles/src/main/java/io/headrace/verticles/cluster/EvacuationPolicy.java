@@ -1,11 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.codecs.node.Role;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Decides when a node with a {@link NodeFault} gives up its partitions. It does so only after another node has stayed
@@ -55,11 +53,8 @@ final class EvacuationPolicy {
     }
 
     private boolean hasHealthyPeer(ClusterView view) {
-        NodeInfo self = view.nodes().get(nodeId);
-        return self != null
-                && Stream.of(Role.STORE, Role.CONTROLLER)
-                        .filter(self.roles()::contains)
-                        .flatMap(role -> AssignmentPlanner.eligible(view, role).stream())
+        return view.nodes().containsKey(nodeId)
+                && AssignmentPlanner.eligible(view).stream()
                         .anyMatch(node ->
                                 !node.id().equals(nodeId) && node.faults().isEmpty());
     }

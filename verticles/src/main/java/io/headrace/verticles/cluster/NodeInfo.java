@@ -3,13 +3,11 @@ package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.NodeLimits;
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.Collection;
-import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +22,6 @@ import java.util.stream.Collectors;
  * @param controller the advertised controller endpoint
  * @param http the advertised HTTP endpoint
  * @param bus the advertised event bus endpoint; port 0 if unknown
- * @param roles the roles of the node
  * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
  * @param rejected the partitions that the node cannot open or serve, to be assigned to other nodes
  * @param faults the {@linkplain NodeFault#label labels} of the resources that the node cannot use
@@ -38,7 +35,6 @@ public record NodeInfo(
         Endpoint controller,
         Endpoint http,
         Endpoint bus,
-        Set<Role> roles,
         int weight,
         Set<String> rejected,
         Set<String> faults,
@@ -46,6 +42,9 @@ public record NodeInfo(
         FeatureLevel featureLevel,
         Map<Endpoint, Endpoint> internal) {
     private static final int FORMAT = 1;
+
+    /** Version 0.4.0 requires this list, of which its nodes could have a subset. */
+    private static final List<String> ROLES = List.of("store", "controller", "gateway");
 
     public NodeInfo {
         if (!NodeLimits.isValidId(id)) {
@@ -55,7 +54,6 @@ public record NodeInfo(
         if (weight < 0) {
             throw new IllegalArgumentException("node weight must not be negative, got " + weight);
         }
-        roles = Set.copyOf(roles);
         rejected = Set.copyOf(rejected);
         faults = Set.copyOf(faults);
         internal = Map.copyOf(internal);
@@ -63,14 +61,13 @@ public record NodeInfo(
 
     /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
     public NodeInfo(
-            String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, Set<Role> roles, int weight) {
+            String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, int weight) {
         this(
                 id,
                 store,
                 controller,
                 http,
                 bus,
-                roles,
                 weight,
                 Set.of(),
                 Set.of(),
@@ -87,7 +84,6 @@ public record NodeInfo(
                 controller,
                 http,
                 bus,
-                roles,
                 newWeight,
                 rejected,
                 faults,
@@ -99,25 +95,25 @@ public record NodeInfo(
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
         return new NodeInfo(
-                id, store, controller, http, bus, roles, weight, partitions, faults, hazelcast, featureLevel, internal);
+                id, store, controller, http, bus, weight, partitions, faults, hazelcast, featureLevel, internal);
     }
 
     /** Returns a copy with exactly the given faults. */
     public NodeInfo withFaults(Set<String> labels) {
         return new NodeInfo(
-                id, store, controller, http, bus, roles, weight, rejected, labels, hazelcast, featureLevel, internal);
+                id, store, controller, http, bus, weight, rejected, labels, hazelcast, featureLevel, internal);
     }
 
     /** Returns a copy with the given Hazelcast endpoint. */
     public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
         return new NodeInfo(
-                id, store, controller, http, bus, roles, weight, rejected, faults, endpoint, featureLevel, internal);
+                id, store, controller, http, bus, weight, rejected, faults, endpoint, featureLevel, internal);
     }
 
     /** Returns a copy with the given internal endpoints. */
     public NodeInfo withInternal(Map<Endpoint, Endpoint> endpoints) {
         return new NodeInfo(
-                id, store, controller, http, bus, roles, weight, rejected, faults, hazelcast, featureLevel, endpoints);
+                id, store, controller, http, bus, weight, rejected, faults, hazelcast, featureLevel, endpoints);
     }
 
     /** Returns the address at which other nodes reach one of this node's advertised endpoints. */
@@ -127,9 +123,6 @@ public record NodeInfo(
 
     /** Returns the JSON representation. Older versions ignore fields that newer versions add. */
     public JsonObject toJson() {
-        JsonArray names = new JsonArray();
-        // Use declaration order, because the set is unordered.
-        sorted(roles).forEach(role -> names.add(role.text()));
         JsonObject json = new JsonObject()
                 .put("format", FORMAT)
                 .put("id", id)
@@ -137,7 +130,7 @@ public record NodeInfo(
                 .put("controller", controller.toString())
                 .put("http", http.toString())
                 .put("bus", bus.toString())
-                .put("roles", names)
+                .put("roles", new JsonArray(ROLES))
                 .put("weight", weight)
                 .put("refused", new JsonArray(rejected.stream().sorted().toList()));
         hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
@@ -152,10 +145,9 @@ public record NodeInfo(
         return json.put("level", featureLevel.number());
     }
 
-    private static Set<Role> sorted(Collection<Role> roles) {
-        Set<Role> sorted = EnumSet.noneOf(Role.class);
-        sorted.addAll(roles);
-        return sorted;
+    /** Returns whether a registration is that of a 0.4.0 node with only some roles. */
+    public static boolean lacksRoles(JsonObject json) {
+        return !ROLES.stream().allMatch(json.getJsonArray("roles", new JsonArray(ROLES))::contains);
     }
 
     /**
@@ -165,12 +157,6 @@ public record NodeInfo(
      */
     public static NodeInfo fromJson(JsonObject json) {
         try {
-            Set<Role> roles = EnumSet.noneOf(Role.class);
-            for (Role role : Role.values()) {
-                if (json.getJsonArray("roles").contains(role.text())) {
-                    roles.add(role);
-                }
-            }
             Set<String> rejected = new HashSet<>();
             json.getJsonArray("refused").forEach(partition -> rejected.add((String) partition));
             return new NodeInfo(
@@ -179,7 +165,6 @@ public record NodeInfo(
                     Endpoint.parse(json.getString("controller")),
                     Endpoint.parse(json.getString("http")),
                     Endpoint.parse(json.getString("bus")),
-                    roles,
                     json.getInteger("weight"),
                     rejected,
                     json.getJsonArray("faults", new JsonArray()).stream()

@@ -1,10 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -98,7 +96,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     }
 
     private final String nodeId;
-    private final Map<Role, List<String>> partitionsByRole;
+    private final ClusterPartitions partitions;
     private final ClusterRegistry registry;
     private final Lifecycle lifecycle;
     private final Loop loop;
@@ -122,19 +120,18 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
      * Creates a manager that initially owns no partitions.
      *
      * @param nodeId the ID of this node
-     * @param partitionsByRole all partition names, by the role required to own them
      * @param maxConcurrentMoves the maximum number of concurrent handovers
      */
     public PartitionOwnershipManager(
             String nodeId,
-            Map<Role, List<String>> partitionsByRole,
+            ClusterPartitions partitions,
             ClusterRegistry registry,
             Lifecycle lifecycle,
             Loop loop,
             int maxConcurrentMoves) {
         this.nodeId = nodeId;
         this.evacuation = new EvacuationPolicy(nodeId);
-        this.partitionsByRole = Map.copyOf(partitionsByRole);
+        this.partitions = partitions;
         this.registry = registry;
         this.lifecycle = lifecycle;
         this.loop = loop;
@@ -145,7 +142,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     public void onViewChanged(ClusterView newView) {
         loop.execute(() -> {
             if (!newView.hasSameTargets(view)) {
-                targets = AssignmentPlanner.targets(partitionsByRole, newView);
+                targets = AssignmentPlanner.targets(partitions, newView);
             }
             view = newView;
             reconcile();
@@ -199,8 +196,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
                 reconcile();
             }
             registry.reject(
-                    partitionsByRole.values().stream()
-                            .flatMap(List::stream)
+                    partitions.all()
                             .filter(partition -> !accepts(partition, condition))
                             .collect(Collectors.toSet()),
                     evacuation.reportedFaults().stream().map(NodeFault::label).collect(Collectors.toSet()));
@@ -267,9 +263,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         }
         unclaimed.removeIf(partition -> !nodeId.equals(view.owners().getOrDefault(partition, nodeId))
                 || nodeId.equals(targets.getOrDefault(partition, nodeId)));
-        partitionsByRole
-                .values()
-                .forEach(partitions -> partitions.forEach(partition -> reconcile(partition, targets.get(partition))));
+        partitions.all().forEach(partition -> reconcile(partition, targets.get(partition)));
     }
 
     private void reconcile(String partition, @Nullable String target) {

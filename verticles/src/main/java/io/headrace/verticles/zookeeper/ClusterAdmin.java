@@ -120,6 +120,14 @@ public final class ClusterAdmin implements AutoCloseable {
                             + FeatureLevel.PREVIOUS.number() + "\"",
                     null);
         }
+        for (String id : childNames(RegistryPaths.NODES)) {
+            if (data(RegistryPaths.node(id)).filter(text -> NodeInfo.lacksRoles(new JsonObject(text))).isPresent()) {
+                throw new ClusterException(
+                        "node " + id + " has only some of the roles store, controller and gateway, which this version"
+                                + " cannot work with; restart it without --roles before the upgrade",
+                        null);
+            }
+        }
     }
 
     /** Returns the ID of the transaction that created a znode, or the maximum value if it does not exist. */

@@ -5,7 +5,6 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import java.time.Duration;
@@ -211,7 +210,7 @@ final class AssignmentCoordinatorTest {
             names.forEach(partition -> costs.put(partition, 1.0));
             coordinator = new AssignmentCoordinator(
                     "n0",
-                    Map.of(Role.STORE, names),
+                    new ClusterPartitions(names, List.of()),
                     0.5,
                     () -> nowMillis,
                     update -> stored = PartitionAssignment.fromJson(update.version() + 1, update.toJson()));
@@ -256,7 +255,7 @@ final class AssignmentCoordinatorTest {
             int version;
             do {
                 version = stored.version();
-                AssignmentPlanner.targets(Map.of(Role.STORE, names), view()).forEach((partition, node) -> {
+                AssignmentPlanner.targets(new ClusterPartitions(names, List.of()), view()).forEach((partition, node) -> {
                     if (!node.equals(owners.put(partition, node))) {
                         moved.add(partition);
                     }

@@ -5,12 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,13 +23,12 @@ final class ClusterFormatsTest {
             new Endpoint("::1", 9090),
             new Endpoint("host.test", 10081),
             new Endpoint("10.0.0.1", 5702),
-            EnumSet.of(Role.CONTROLLER, Role.STORE),
             3);
 
     @Test
     void roundTripsNodeInfo() {
         String text = "{\"format\":1,\"id\":\"n1\",\"store\":\"10.0.0.1:12345\",\"controller\":\"[::1]:9090\","
-                + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\"],\"weight\":3,"
+                + "\"http\":\"host.test:10081\",\"bus\":\"10.0.0.1:5702\",\"roles\":[\"store\",\"controller\",\"gateway\"],\"weight\":3,"
                 + "\"refused\":[\"segments-1\",\"segments-2\"],\"level\":7}";
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
@@ -113,9 +111,14 @@ final class ClusterFormatsTest {
     }
 
     @Test
-    void ignoresUnknownFieldsAndRoles() {
+    void detectsNodeWithSomeRoles() {
+        assertThat(NodeInfo.lacksRoles(NODE.toJson())).isFalse();
+        assertThat(NodeInfo.lacksRoles(NODE.toJson().put("roles", JsonArray.of("store", "gateway")))).isTrue();
+    }
+
+    @Test
+    void ignoresUnknownFields() {
         JsonObject newer = NODE.toJson().put("zone", "a");
-        newer.getJsonArray("roles").add("archive");
         assertThat(NodeInfo.fromJson(newer)).isEqualTo(NODE);
     }
 

@@ -2,10 +2,8 @@
 package io.headrace.verticles.cluster;
 
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.codecs.node.Role;
 import io.headrace.verticles.host.FeatureLevel;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 
 /** Creates nodes and partition names for tests. */
@@ -15,7 +13,7 @@ public final class NodeInfoFixtures {
     private NodeInfoFixtures() {}
 
     public static NodeInfo node(String id, int weight) {
-        return new NodeInfo(id, ENDPOINT, ENDPOINT, ENDPOINT, ENDPOINT, EnumSet.allOf(Role.class), weight);
+        return new NodeInfo(id, ENDPOINT, ENDPOINT, ENDPOINT, ENDPOINT, weight);
     }
 
     /** Returns the registration of a version with the next feature level. */

@@ -5,7 +5,6 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.codecs.node.Role;
 import io.headrace.engine.partition.Loop;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
@@ -254,7 +253,7 @@ final class PartitionOwnershipManagerTest {
 
         long sessions;
 
-        final Map<Role, List<String>> partitions;
+        final ClusterPartitions partitions;
         PartitionAssignment assignment = PartitionAssignment.NONE;
         long nowMillis;
 
@@ -263,7 +262,7 @@ final class PartitionOwnershipManagerTest {
         }
 
         ClusterSimulation(long seed, List<String> segments, List<String> streams) {
-            partitions = Map.of(Role.STORE, segments, Role.CONTROLLER, streams);
+            partitions = new ClusterPartitions(segments, streams);
             random = new Random(seed);
         }
 
@@ -432,7 +431,7 @@ final class PartitionOwnershipManagerTest {
             }
             Map<String, String> expected =
                     AssignmentPlanner.targets(partitions, new ClusterView(0, nodes, Map.of(), Map.of(), assignment));
-            partitions.values().forEach(names -> assertThat(expected.keySet()).containsAll(names));
+            assertThat(expected.keySet()).containsAll(partitions.all().toList());
             Map<String, String> found = new TreeMap<>();
             members.values().forEach(member -> member.open.keySet().forEach(name -> {
                 assertThat(found.put(name, member.id)).as(name).isNull();

@@ -5,7 +5,6 @@ import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.partitions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.codecs.node.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -99,7 +98,7 @@ final class PlacementTest {
     private static Map<String, String> targets(List<String> partitions, List<NodeInfo> nodes) {
         Map<String, NodeInfo> byId = new HashMap<>();
         nodes.forEach(node -> byId.put(node.id(), node));
-        return AssignmentPlanner.targets(Map.of(Role.STORE, partitions), new ClusterView(1, byId, Map.of()));
+        return AssignmentPlanner.targets(new ClusterPartitions(partitions, List.of()), new ClusterView(1, byId, Map.of()));
     }
 
     @Test

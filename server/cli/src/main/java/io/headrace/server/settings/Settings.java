@@ -3,7 +3,6 @@ package io.headrace.server.settings;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.codecs.node.NodeLimits;
-import io.headrace.codecs.node.Role;
 import io.headrace.security.Level;
 import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import java.net.InetAddress;
@@ -409,15 +408,14 @@ public final class Settings {
             "Cluster only: unique node name. By default, a name is generated and stored in the data" + " directory.",
             Settings::parseNodeName);
 
-    public static final Setting<Set<Role>> ROLES = Setting.choices(
-            "roles",
-            Role.class,
-            "Cluster only: roles of this node. A store holds and serves data, a controller manages"
-                    + " streams and serves the controller API, and a gateway serves administration and events"
-                    + " over HTTP. Every node serves /health.");
-
     public static final Setting<Integer> WEIGHT = Setting.number(
-            "weight", "N", 1, 100, 1, "Cluster only: this node's share of partitions relative to other nodes.");
+            "weight",
+            "N",
+            0,
+            100,
+            1,
+            "Cluster only: this node's share of partitions relative to other nodes. A node with weight 0 only"
+                    + " serves clients.");
 
     public static final Setting<Integer> BALANCE_THRESHOLD = Setting.number(
             "balance-threshold",
@@ -608,7 +606,6 @@ public final class Settings {
             SCALING_SPEEDUP,
             ZOOKEEPER,
             NODE,
-            ROLES,
             WEIGHT,
             BALANCE_THRESHOLD,
             BALANCE_INTERVAL,
@@ -634,7 +631,6 @@ public final class Settings {
     public static final List<Setting<?>> CLUSTER_ONLY = List.of(
             ZOOKEEPER,
             NODE,
-            ROLES,
             WEIGHT,
             BALANCE_THRESHOLD,
             BALANCE_INTERVAL,
