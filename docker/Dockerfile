@@ -39,7 +39,7 @@ VOLUME /var/lib/headrace
 EXPOSE 9090 12345 10081
 # Require authentication. To disable it, set HEADRACE_SECURITY=open; the health check reads this variable too.
 ENV HEADRACE_SECURITY=on
-# For servers only; override it for a bookie or ZooKeeper. Crash recovery may take minutes.
+# Override this for a process without the node role. Crash recovery may take minutes.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=10m --start-interval=1s \
     CMD case "$HEADRACE_SECURITY" in on | tls) scheme=https ;; *) scheme=http ;; esac; \
         curl -fsSk "$scheme://127.0.0.1:${HEADRACE_HTTP_PORT:-10081}/health/ready"

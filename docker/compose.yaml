@@ -4,7 +4,7 @@
 # docker compose up --wait                          one server, on the default ports
 # docker compose exec headrace headrace --help      any command, as the administrator
 # docker compose --profile observe up --wait        the same server, with a dashboard: http://localhost:3000/d/headrace
-# docker compose up --wait node-1 node-2            a cluster instead: tls://localhost:9190 and tls://localhost:9290
+# docker compose up --wait node-{1,2,3}             a cluster instead: tls://localhost:9190, :9290 and :9390
 # docker compose up --wait --build                  upgrades the server to the version of this source tree, keeping its data
 # docker compose --profile '*' down --volumes       stops everything and deletes all data
 #
@@ -28,35 +28,19 @@ x-headrace: &headrace
   security_opt: ["no-new-privileges:true"]
   volumes: ["data:/var/lib/headrace"]
 
-# Local clients and other nodes must reach a node at the same address, so all cluster containers share one network namespace.
-x-member: &member
+x-node: &node
   <<: *headrace
   profiles: [cluster]
-  network_mode: service:zookeeper
-
-x-bookie: &bookie
-  <<: *member
-  environment: &member-settings
-    HEADRACE_JAVA_OPTS:
-    HEADRACE_ZOOKEEPER: localhost:2181
-    HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem
   depends_on:
-    zookeeper: {condition: service_healthy}
-
-x-node: &node
-  <<: *member
-  depends_on:
-    bookie-1: {condition: service_healthy}
-    bookie-2: {condition: service_healthy}
-    bookie-3: {condition: service_healthy}
+    certificates: {condition: service_completed_successfully}
 
 x-node-settings: &node-settings
-  <<: *member-settings
-  HEADRACE_BOOKIES: 2/2/2
-  HEADRACE_SEGMENTS_PARTITIONS:
-  HEADRACE_STREAMS_PARTITIONS:
+  HEADRACE_JAVA_OPTS:
+  HEADRACE_MEMBERS: node-1,node-2,node-3
+  HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem
   HEADRACE_TIER2: file:///var/lib/headrace/tier2
   HEADRACE_HOST: 0.0.0.0
+  # Clients use the published ports, and the nodes use each other's service names.
   HEADRACE_ADVERTISED_HOST: localhost
   # For commands in the container.
   HEADRACE_USER: admin
@@ -81,55 +65,38 @@ services:
     profiles: [cluster]
     network_mode: none
     restart: "no"
-    command: cluster certificate localhost
-
-  zookeeper:
-    <<: *headrace
-    profiles: [cluster]
-    command: zookeeper --data zookeeper
-    environment: {HEADRACE_CLUSTER_CERTIFICATE: security/localhost.pem, HEADRACE_JAVA_OPTS: null}
-    depends_on:
-      certificates: {condition: service_completed_successfully}
-    healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/2181'", start_interval: 1s, start_period: 1m}
-    ports: # the nodes' ports
-      - "127.0.0.1:9190:9190"
-      - "127.0.0.1:12445:12445"
-      - "127.0.0.1:10180:10180"
-      - "127.0.0.1:9290:9290"
-      - "127.0.0.1:12545:12545"
-      - "127.0.0.1:10280:10280"
-
-  bookie-1:
-    <<: *bookie
-    command: bookie --data bookie-1 --port 3181
-    healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3181'", start_interval: 1s, start_period: 1m}
-  bookie-2:
-    <<: *bookie
-    command: bookie --data bookie-2 --port 3182
-    healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3182'", start_interval: 1s, start_period: 1m}
-  bookie-3:
-    <<: *bookie
-    command: bookie --data bookie-3 --port 3183
-    healthcheck: {test: "bash -c '</dev/tcp/127.0.0.1/3183'", start_interval: 1s, start_period: 1m}
+    command: cluster certificate localhost node-1 node-2 node-3
 
   node-1:
     <<: *node
-    command: server --data node-1 --node node-1
+    command: server --data member-1 --node node-1 --internal-host node-1 --advertised-bus node-1:5702
     environment:
       <<: *node-settings
       HEADRACE_CONTROLLER: tls://localhost:9190
       HEADRACE_CONTROLLER_PORT: 9190
       HEADRACE_STORE_PORT: 12445
       HEADRACE_HTTP_PORT: 10180
+    ports: ["127.0.0.1:9190:9190", "127.0.0.1:12445:12445", "127.0.0.1:10180:10180"]
   node-2:
     <<: *node
-    command: server --data node-2 --node node-2 --bus-port 5712
+    command: server --data member-2 --node node-2 --internal-host node-2 --advertised-bus node-2:5702
     environment:
       <<: *node-settings
       HEADRACE_CONTROLLER: tls://localhost:9290
       HEADRACE_CONTROLLER_PORT: 9290
       HEADRACE_STORE_PORT: 12545
       HEADRACE_HTTP_PORT: 10280
+    ports: ["127.0.0.1:9290:9290", "127.0.0.1:12545:12545", "127.0.0.1:10280:10280"]
+  node-3:
+    <<: *node
+    command: server --data member-3 --node node-3 --internal-host node-3 --advertised-bus node-3:5702
+    environment:
+      <<: *node-settings
+      HEADRACE_CONTROLLER: tls://localhost:9390
+      HEADRACE_CONTROLLER_PORT: 9390
+      HEADRACE_STORE_PORT: 12645
+      HEADRACE_HTTP_PORT: 10380
+    ports: ["127.0.0.1:9390:9390", "127.0.0.1:12645:12645", "127.0.0.1:10380:10380"]
 
   prometheus:
     image: prom/prometheus:v3.0.0

@@ -1,83 +1,30 @@
-# A cluster on three hosts of a Docker swarm: each has a ZooKeeper server, a bookie and a node, and any one host may fail.
+# A cluster on three or more hosts of a Docker swarm, with one process on each. Any one host may fail.
 #
 # docs/operations/swarm.md explains how to deploy, configure, upgrade and scale it.
 #
 # docker/test runs this stack on three test hosts with an S3 emulator, updates it to another tag of the same image, and powers off hosts. Not
 # tested: HDFS and mixed versions in a swarm, other volume drivers, and architectures other than x86-64.
 
-x-headrace: &headrace
-  image: ${IMAGE:-headrace}
-  # Host networking: clients must reach each segment store at its host's address.
-  networks: [host]
-  read_only: true
-  cap_drop: [ALL]
-  stop_grace_period: 1m
-  secrets: [cluster.pem, authority.pem]
-
-x-settings: &settings
-  HEADRACE_CLUSTER_CERTIFICATE: /run/secrets/cluster.pem
-  HEADRACE_ZOOKEEPER: ${HOST1}:2181,${HOST2}:2181,${HOST3}:2181
-  # Variables without a value are taken from the deploying shell, if it sets them.
-  HEADRACE_LOG_LEVEL:
-  HEADRACE_LOG_FORMAT:
-  # Native libraries cannot be loaded from a swarm's tmpfs.
-  HEADRACE_JAVA_OPTS: -Djava.io.tmpdir=/var/lib/headrace ${HEADRACE_JAVA_OPTS:-}
-
-# "docker service update" returns once nothing has changed for the monitor period, which must therefore exceed the delay.
-x-one-by-one: &one-by-one {parallelism: 1, order: stop-first, delay: 5s, monitor: 10s}
-
 services:
-  # One service, because Swarm updates different services at the same time. Each server finds its ID by its host name.
-  zookeeper:
-    <<: *headrace
-    command: [zookeeper, --data, zookeeper, --servers, "1=${HOST1}:2888:3888,2=${HOST2}:2888:3888,3=${HOST3}:2888:3888"]
-    environment:
-      <<: *settings
-      HEADRACE_HOST: "{{.Node.Hostname}}"
-    volumes: ["data:/var/lib/headrace"]
-    # The port opens before the server joins the ensemble. Replacing the next server at that point would lose quorum.
-    healthcheck:
-      test: echo srvr | openssl s_client -quiet -cert /run/secrets/cluster.pem -connect $$HEADRACE_HOST:2181 2>&1 | grep Mode
-      interval: 5s
-      # Swarm kills unhealthy containers, so allow a server to wait up to a day for quorum.
-      retries: 17280
-    deploy:
-      mode: global
-      placement: {constraints: [node.labels.headrace.zookeeper==on]}
-      resources: {limits: {memory: "${ZOOKEEPER_MEMORY:-2G}"}}
-      update_config: *one-by-one
-
-  bookie:
-    <<: *headrace
-    command: [bookie, --data, bookie, --host, 0.0.0.0]
-    environment:
-      <<: *settings
-      HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
-      HEADRACE_ZONE: ${ZONES:-}
-      HEADRACE_BOOKIE_TIMEOUT:
-    volumes: ["data:/var/lib/headrace"]
-    # An update continues once the bookie has verified its ledgers. Swarm must not kill a bookie that waits for its peers.
-    healthcheck: {test: "curl -fsSk https://127.0.0.1:3180/health/ready", interval: 5s, retries: 17280}
-    deploy:
-      mode: global
-      placement: {constraints: [node.labels.headrace.bookie!=off]}
-      resources: {limits: {memory: "${BOOKIE_MEMORY:-3G}"}}
-      update_config: *one-by-one
-
-  node:
-    <<: *headrace
-    command: [server, --data, node, --host, 0.0.0.0, --bookies, "${COPIES:-2/2/2}"]
+  server:
+    image: ${IMAGE:-headrace}
+    command: [server, --data, /var/lib/headrace, --host, 0.0.0.0]
+    # Host networking: clients must reach each segment store at its host's address.
+    networks: [host]
+    read_only: true
+    cap_drop: [ALL]
+    stop_grace_period: 1m
     configs: [{source: settings, target: /run/headrace.properties}]
     secrets: [cluster.pem, authority.pem, accounts, signing-keys, s3-credentials]
     environment:
-      <<: *settings
+      HEADRACE_MEMBERS: ${MEMBERS}
+      HEADRACE_CLUSTER_CERTIFICATE: /run/secrets/cluster.pem
       HEADRACE_ADVERTISED_HOST: "{{.Node.Hostname}}"
-      HEADRACE_NODE: "{{.Node.Hostname}}"
       HEADRACE_TIER2: ${TIER2}
       HEADRACE_ZONE: ${ZONES:-}
-      HEADRACE_SEGMENTS_PARTITIONS:
-      HEADRACE_STREAMS_PARTITIONS:
       HEADRACE_CONFIG: /run/headrace.properties
+      # Native libraries cannot be loaded from a swarm's tmpfs.
+      HEADRACE_JAVA_OPTS: -Djava.io.tmpdir=/var/lib/headrace ${HEADRACE_JAVA_OPTS:-}
       AWS_SHARED_CREDENTIALS_FILE: /run/secrets/s3-credentials
     volumes:
       - data:/var/lib/headrace
@@ -93,9 +40,10 @@ services:
       start_period: 10m
     deploy:
       mode: global
-      placement: {constraints: [node.labels.headrace.node!=off]}
-      resources: {limits: {memory: "${NODE_MEMORY:-3G}"}}
-      update_config: *one-by-one
+      placement: {constraints: [node.labels.headrace.server!=off]}
+      resources: {limits: {memory: "${MEMORY:-4G}"}}
+      # "docker service update" returns once nothing has changed for the monitor period, which must therefore exceed the delay.
+      update_config: {parallelism: 1, order: stop-first, delay: 5s, monitor: 10s}
 
 networks:
   host: {external: true, name: host}
@@ -108,5 +56,6 @@ secrets:
   s3-credentials: {file: security/s3-credentials, name: "headrace_s3-credentials-${REVISION:-1}"}
   cluster.pem: {file: security/cluster.pem}
   authority.pem: {file: security/authority.pem}
+  # The cluster imports these two at its first start.
   accounts: {file: security/accounts}
   signing-keys: {file: security/signing-keys}

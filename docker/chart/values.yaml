@@ -46,7 +46,7 @@ server:
 
 cluster:
   enabled: false
-  # The Secret that holds the cluster certificate, accounts and keys.
+  # The Secret that holds the cluster certificate, and the accounts and keys that the cluster imports at its first start.
   secret: headrace-security
   # Long-term storage, reachable from all nodes: s3://BUCKET/PREFIX?region=REGION, hdfs://…
   tier2: ""
@@ -74,7 +74,8 @@ cluster:
   nodes: {count: 3, disk: 20Gi, resources: {requests: {cpu: "1", memory: 3Gi}, limits: {memory: 3Gi}}}
   # Ensemble size, write quorum and ack quorum. With four or more bookies, use 3/3/2.
   copies: 2/2/2
-  # Partition counts, fixed at the first start. 0 keeps those of an existing cluster, and gives a new one 256 and 16.
+  # Partition counts, fixed at the first start. 0 keeps those of an existing cluster, and gives a new one 24 and 3, which suit up to
+  # eight nodes. For more, choose three segments partitions per node of the largest planned size.
   partitions: {segments: 0, streams: 0}
   # Bookies and nodes take their zone from the pod label topology.kubernetes.io/zone, which Kubernetes sets since 1.35. On older versions,
   # or for racks, name a label of the machines here. The chart then creates a ClusterRole that may read Kubernetes nodes.

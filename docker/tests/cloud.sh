@@ -3,7 +3,6 @@
 # shellcheck source=docker/tests/steps.sh
 . /source/docker/tests/steps.sh
 export AWS_ENDPOINT_URL=http://10.20.0.2:5000 AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_DEFAULT_REGION=us-east-1 AWS_PAGER=
-unset HEADRACE_SEGMENTS_PARTITIONS HEADRACE_STREAMS_PARTITIONS
 export archive lost # for the tests and the commands of the guide
 stack=streams
 archive=$(find /source/server/packaging/target/release -name '*.tar.gz' ! -name '*-linux-*')

@@ -5,8 +5,6 @@ set -euo pipefail
 current_step=
 # These processes are too short-lived to benefit from C2.
 export HEADRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1
-# Few partitions keep the many cluster restarts short.
-export HEADRACE_SEGMENTS_PARTITIONS=4 HEADRACE_STREAMS_PARTITIONS=1
 
 # step TEXT   completes the previous step and starts a new one; TEXT is the expected outcome. A leading * marks an untimed result.
 step() {
@@ -71,20 +69,11 @@ boot_systemd() {
   mkdir -p /run/booted
   mountpoint -q /run/booted || mount --bind / /run/booted
   echo "HEADRACE_JAVA_OPTS=$HEADRACE_JAVA_OPTS" >/etc/default/headrace
-  env | grep '^HEADRACE_.*_PARTITIONS=' >>/etc/default/headrace
   podman run -d -t --name machine --privileged --systemd=always --network=host --uts=host --no-hosts "$@" --rootfs /run/booted:O \
     /sbin/init SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 systemd.unified_cgroup_hierarchy=0 systemd.mask=docker.service \
     systemd.mask={containerd,docker-registry,prometheus}.service $mask_prepare
 }
 machine() { podman exec machine "$@"; }
-
-# Stops all cluster services at once, as a shutdown does, and checks that each exits before the next is signalled.
-stops_in_order() {
-  machine systemctl stop system-headrace.slice # naming three units would create three unordered requests
-  for service in server bookie zookeeper; do
-    for moment in ActiveExit InactiveEnter; do machine systemctl show --value -p ${moment}TimestampMonotonic "headrace@$service"; done
-  done | sort --check --numeric-sort --unique
-}
 
 # Simulates an operator's shell on a systemd machine: runs commands from /out/HOST.in and writes their output to /out/HOST.out.
 operator_shell() {

@@ -4,9 +4,8 @@
 . /source/docker/tests/steps.sh
 dump_logs() {
   docker service ls
-  # shellcheck disable=SC2046 # one argument per service
-  docker service ps --no-trunc $(docker service ls -q)
-  for service in zookeeper bookie node; do docker service logs --tail 200 "headrace_$service"; done
+  docker service ps --no-trunc headrace_server
+  docker service logs --tail 400 headrace_server
 }
 # section TITLE   runs the commands in that section of the guide
 section() { eval "$(sed -n "/^## $1\$/,/^## /s/^    //p" /source/docs/operations/swarm.md)"; }
@@ -26,7 +25,7 @@ image
 docker swarm init --advertise-addr 10.77.0.1
 for host in m2 m3; do join_swarm $host; done
 
-step "the stack is deployed as documented: three ZooKeeper servers, three bookies and three nodes are ready"
+step "the stack is deployed as documented: all three hosts are ready"
 mkdir /root/stack && cp /images/headrace/docker/stack.yaml /root/stack && cd /root/stack
 export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=confidential TIER2='s3://streams/headrace?endpoint=http://10.77.0.1:5000'
 await aws --endpoint-url http://10.77.0.1:5000 s3 mb s3://streams

@@ -173,7 +173,7 @@
                   </mapper>
                 </data>
                 <data>
-                  <src>${project.basedir}/debian/headrace@.service</src>
+                  <src>${project.basedir}/debian/headrace-cluster.service</src>
                   <type>file</type>
                   <mapper>
                     <type>perm</type>
@@ -195,16 +195,7 @@
                   <type>file</type>
                   <mapper>
                     <type>perm</type>
-                    <prefix>/usr/lib/systemd/system/headrace@.service.d</prefix>
-                    <filemode>644</filemode>
-                  </mapper>
-                </data>
-                <data>
-                  <src>${project.basedir}/debian/order.conf</src>
-                  <type>file</type>
-                  <mapper>
-                    <type>perm</type>
-                    <prefix>/usr/lib/systemd/system/headrace@bookie.service.d</prefix>
+                    <prefix>/usr/lib/systemd/system/headrace-cluster.service.d</prefix>
                     <filemode>644</filemode>
                   </mapper>
                 </data>

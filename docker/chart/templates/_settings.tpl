@@ -15,7 +15,8 @@
 {{- define "settings" -}}
 {{- $values := .root.Values }}
 {{- $fixed := dict "data" "use disk and storageClass" "advertised-host" "use outside.domain" }}
-{{- range list "host" "controller-port" "store-port" "http-port" "bus-port" "bookie-http-port" "advertised-bus" "internal-host" "node" "zookeeper" }}
+{{- range list "host" "controller-port" "store-port" "http-port" "bus-port" "bookie-port" "bookie-http-port" "advertised-bus" "internal-host" "node" "zookeeper"
+    "members" "member-id" "roles" }}
 {{- $_ := set $fixed . "remove it, because the Services depend on it" }}
 {{- end }}
 {{- if .part }}

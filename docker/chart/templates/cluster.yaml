@@ -24,7 +24,8 @@
 {{- $host := printf "%s-zookeeper-%d" $.Release.Name $i }}
 {{- $ensemble = append $ensemble (printf "%d=%s:2888:3888" (add1 $i) $host) }}
 {{- end }}
-{{- $security := dict "HEADRACE_SECURITY" "on" "HEADRACE_CLUSTER_CERTIFICATE" "/security/cluster.pem" "HEADRACE_ZOOKEEPER" (include "zookeeper" .) }}
+{{- $security := dict "HEADRACE_SECURITY" "on" "HEADRACE_CLUSTER_CERTIFICATE" "/security/cluster.pem" }}
+{{- $client := merge (dict "HEADRACE_ZOOKEEPER" (include "zookeeper" .)) $security }}
 # The API server rejects a change, so even manifests that are applied without hooks cannot add voters that have no data.
 apiVersion: v1
 kind: ConfigMap
@@ -34,8 +35,9 @@ immutable: true
 data:
   servers: {{ join "," $ensemble | quote }}
 ---
-{{- /* The server ID is the pod ordinal plus 1. */}}
-{{- $start := "exec headrace zookeeper --data zookeeper --id $((${POD##*-} + 1)) --host $POD --servers $ENSEMBLE" }}
+{{- /* The server ID is the pod ordinal plus 1. The ConfigMap keeps ZooKeeper's own format, because it cannot change. */}}
+{{- $members := "$(sed -E 's/[0-9]+=|:2888:3888//g' <<<$ENSEMBLE)" }}
+{{- $start := printf "exec headrace server --roles zookeeper --data . --member-id $((${POD##*-} + 1)) --members %s" $members }}
 {{- /* The port opens before the server joins the ensemble. Replacing the next server at that point would lose quorum. */}}
 {{- $joined := "openssl s_client -quiet -cert /security/cluster.pem -connect $POD:2181 <<<srvr 2>&1 | grep Mode:" }}
 {{- $probe := dict "exec" (dict "command" (list "bash" "-c" $joined)) "periodSeconds" 5 "timeoutSeconds" 5 }}
@@ -47,11 +49,11 @@ data:
 {{- $verified := "curl -fsSk https://127.0.0.1:3180/health/ready" }}
 {{- $probe = dict "exec" (dict "command" (list "bash" "-c" $verified)) "periodSeconds" 5 "timeoutSeconds" 5 }}
 {{ include "pods" (dict "root" . "part" "bookie" "count" $cluster.bookies.count
-    "command" (list "bookie" "--data" "bookie" "--host" "0.0.0.0" "--advertised-host" "$(POD)")
-    "environment" $security "container" (dict "readinessProbe" $probe)
+    "command" (list "server" "--roles" "bookie" "--data" "." "--host" "0.0.0.0" "--advertised-host" "$(POD)")
+    "environment" $client "container" (dict "readinessProbe" $probe)
     "own" $cluster.bookies) }}
 ---
-{{- $command := list "server" "--data" "node" "--node" "$(POD)" "--host" "0.0.0.0" "--bookies" $cluster.copies "--tier2" $cluster.tier2
+{{- $command := list "server" "--data" "." "--node" "$(POD)" "--host" "0.0.0.0" "--bookies" $cluster.copies "--tier2" $cluster.tier2
     "--advertised-host" (printf "$(POD).%s" (include "domain" .)) "--advertised-bus" "$(POD):5702" }}
 {{- range $kind, $count := $cluster.partitions }}
 {{- if $count }}{{ $command = concat $command (list (printf "--%s-partitions" $kind) (toString (int $count))) }}{{ end }}
@@ -60,7 +62,7 @@ data:
 {{- /* Services briefly keep routing to a deleted pod, and the Pravega client backs off for a long time after a refused connection. */}}
 {{- $_ := set $container "lifecycle" (dict "preStop" (dict "exec" (dict "command" (list "sleep" "5")))) }}
 {{- with $cluster.tier2Secret }}{{ $_ := set $container "envFrom" (list (dict "secretRef" (dict "name" .))) }}{{ end }}
-{{- $environment := merge (dict "HEADRACE_SECURITY" (include "security" .) "HEADRACE_INTERNAL_HOST" "$(POD)") $security }}
+{{- $environment := merge (dict "HEADRACE_SECURITY" (include "security" .) "HEADRACE_INTERNAL_HOST" "$(POD)") $client }}
 {{ include "pods" (dict "root" . "part" "node" "count" $cluster.nodes.count "command" $command "environment" $environment
     "container" $container "own" $cluster.nodes) }}
 {{- range $part := list "zookeeper" "bookie" "node" }}

@@ -167,10 +167,7 @@ function Accounts({ me }) {
                 ]
               }))}
             />
-            <p class="quiet">
-              If several permissions match a resource, the first applies. Copy the updated accounts file to cluster
-              nodes that do not share it.
-            </p>
+            <p class="quiet">If several permissions match a resource, the first applies.</p>
             <Collapsible title="New user">
               <Form
                 button="Add user"
@@ -201,11 +198,13 @@ function Accounts({ me }) {
                 <NewPassword />
               </Form>
             </Collapsible>
-            <Collapsible title="Accounts file">
-              <p>
-                Stored in <code>{file}</code> on this server.
-              </p>
-            </Collapsible>
+            {file && (
+              <Collapsible title="Accounts file">
+                <p>
+                  Stored in <code>{file}</code> on this server.
+                </p>
+              </Collapsible>
+            )}
           </>
         )
       }}

@@ -38,6 +38,10 @@
   <!-- These warn on every start about optional features: a connection limit and a rack resolver script. -->
   <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
   <logger name="org.apache.bookkeeper.client.RackawareEnsemblePlacementPolicyImpl" level="ERROR"/>
+  <!-- These warn about every connection that an election ends or refuses. Headrace reports a missing ensemble itself. -->
+  <logger name="org.apache.zookeeper.ClientCnxn" level="ERROR"/>
+  <logger name="org.apache.zookeeper.server.NIOServerCnxn" level="ERROR"/>
+  <logger name="org.apache.zookeeper.server.quorum.QuorumCnxManager" level="ERROR"/>
   <!-- Warns about the missing key store, although the SSL context is supplied. -->
   <logger name="org.apache.zookeeper.server.auth.X509AuthenticationProvider" level="ERROR"/>
   <!-- Warns in a new cluster that the auditor has not run yet. -->

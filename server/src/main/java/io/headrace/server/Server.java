@@ -128,8 +128,19 @@ public final class Server<A> {
      * Stops the server and blocks until shutdown completes. Halts the process if shutdown exceeds its timeout.
      */
     public void stopOrHalt() {
-        DaemonThreads.create("shutdown-watchdog", this::haltOnTimeout).start();
+        startWatchdog();
         stop();
+    }
+
+    /** Like {@link #stopOrHalt}, for one of several servers in a process that logs its shutdown itself. */
+    public void stopQuietlyOrHalt() {
+        startWatchdog();
+        started.stop();
+        stopped.countDown();
+    }
+
+    private void startWatchdog() {
+        DaemonThreads.create("shutdown-watchdog", this::haltOnTimeout).start();
     }
 
     /** Stops the server without an overall timeout. Use when the process must outlive the server. */

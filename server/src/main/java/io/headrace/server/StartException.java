@@ -11,13 +11,30 @@ import org.jspecify.annotations.Nullable;
 public final class StartException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
+    private final boolean isRetriable;
+
     public StartException(String message) {
         this(message, null);
     }
 
     /** Creates an exception whose cause is logged at debug level only. */
     public StartException(String message, @Nullable Throwable cause) {
+        this(message, cause, false);
+    }
+
+    private StartException(String message, @Nullable Throwable cause, boolean isRetriable) {
         super(message, cause);
+        this.isRetriable = isRetriable;
+    }
+
+    /** Like {@link #of}, for a failure that a change elsewhere in the cluster can end. */
+    public static StartException retriable(Exception e) {
+        return new StartException(String.valueOf(of(e).getMessage()), e, true);
+    }
+
+    /** Returns whether a later start with the same settings may succeed. */
+    public boolean isRetriable() {
+        return isRetriable;
     }
 
     /** Wraps a startup failure, keeping its message if that message is already user-facing. */

@@ -41,12 +41,9 @@ final class LauncherMemoryTest {
         "server, 512, 8192m 8192m",
         "doctor, 16, 2048m 4096m",
         "cluster rebuild, 16, 2048m 4096m",
-        "bookie, 2, 512m 512m",
-        "bookie, 16, 1024m 1024m",
-        "zookeeper, 2, 1024m 512m",
         "cluster start, 16, 384m 384m"
     })
-    void sizesEachRoleForMachine(String command, int gibibytes, String expected) throws Exception {
+    void sizesEachCommandForMachine(String command, int gibibytes, String expected) throws Exception {
         assertThat(limits(command, gibibytes, "")).isEqualTo(expected);
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a cluster started with {@code headrace cluster start}. */
 @Tag("long")
 final class LocalClusterIT {
-    private static final int MEMBERS = 7;
+    private static final int MEMBERS = 3;
 
     @TempDir
     Path temporary;
@@ -40,7 +40,7 @@ final class LocalClusterIT {
             String controllers = cluster.awaitReady().controller();
             assertAllPartitionsServe(cluster.awaitReady().http());
             assertThat(cluster.errorLines()).singleElement().asString().contains("Cluster ZooKeeper is at 127.0.0.1:");
-            assertThat(temporary.resolve("data/node-1.log"))
+            assertThat(temporary.resolve("data/member-1.log"))
                     .content()
                     .contains("node node-1 of cluster")
                     .doesNotContain("MiB of direct memory", "open file limit");
@@ -57,12 +57,12 @@ final class LocalClusterIT {
             run("scope", "create", "s", "--if-absent", "--controller", controllers);
             run("stream", "create", "s/t", "--if-absent", "--controller", controllers);
 
-            eventually(
-                    () -> Files.readString(temporary.resolve("data/node-1.log")).contains("Joined Hazelcast"));
+            eventually(() ->
+                    Files.readString(temporary.resolve("data/member-1.log")).contains("Joined Hazelcast"));
             assertThat(runEventBusExample("s/t"))
                     .contains("received tea\nreceived milk\nreceived bread\n", "checkpoint at");
 
-            // The most recently started process is a node.
+            // Any member may fail.
             ProcessHandle node = members.stream()
                     .reduce((one, other) -> one.pid() > other.pid() ? one : other)
                     .orElseThrow();
@@ -83,13 +83,10 @@ final class LocalClusterIT {
                     .build();
             JsonObject states =
                     new JsonObject(http.send(request, BodyHandlers.ofString()).body()).getJsonObject("partitions");
-            assertThat(states.getMap().values())
-                    .as(node)
-                    .hasSizeGreaterThanOrEqualTo(5)
-                    .containsOnly("serving");
+            assertThat(states.getMap().values()).as(node).hasSize(9).containsOnly("serving");
             total += states.size();
         }
-        assertThat(total).isEqualTo(17);
+        assertThat(total).isEqualTo(27);
     }
 
     private ServerProcess start() throws Exception {

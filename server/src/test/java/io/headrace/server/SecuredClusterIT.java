@@ -3,11 +3,13 @@ package io.headrace.server;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.GeneratedCertificates;
+import io.headrace.server.launch.Main;
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
@@ -20,10 +22,14 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -32,7 +38,9 @@ import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -109,9 +117,11 @@ final class SecuredClusterIT {
 
             assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), hazelcastPort).close())
                     .isInstanceOf(ConnectException.class);
-            assertThat(data.resolve("node-1.log")).content().doesNotContain("Hazelcast");
+            assertThat(data.resolve("member-1.log")).content().doesNotContain("Hazelcast");
 
-            // The most recently started process is a node.
+            assertSharesAccounts(ready, data);
+
+            // Any member may fail.
             ProcessHandle node = ProcessHandle.of(cluster.pid())
                     .orElseThrow()
                     .children()
@@ -122,7 +132,7 @@ final class SecuredClusterIT {
             assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
             assertSucceeds(ready, "bench", "read", "--stream", "s/t");
 
-            for (String log : List.of("zookeeper", "bookie-1", "node-1")) {
+            for (String log : List.of("member-1", "member-2")) {
                 assertThat(data.resolve(log + ".log"))
                         .content()
                         .doesNotContain(Files.readString(data.resolve("security/admin-password"))
@@ -137,6 +147,62 @@ final class SecuredClusterIT {
         }
     }
 
+    /** Runs the commands in this process, which saves a JVM start for each. */
+    private void assertSharesAccounts(ReadyLine ready, Path data) throws Exception {
+        List<String> nodes = List.of(ready.http().split(",", -1));
+        Path password = Files.writeString(directory.resolve("password"), "a long password\n");
+        Function<String, Map<String, String>> admin =
+                node -> login(ready, node, "admin", Path.of(ready.field("passwordFile")));
+        assertThat(run(admin.apply(nodes.get(0)), "user add ann --password-file " + password))
+                .contains("added user ann");
+        assertThat(run(admin.apply(nodes.get(1)), "user grant ann prn::/accounts READ_UPDATE"))
+                .contains("granted");
+        assertThat(run(admin.apply(nodes.get(2)), "user quota ann connections=50"))
+                .contains("set the quota");
+        assertThat(run(admin.apply(nodes.get(2)), "user renew-key")).contains("rotated");
+        for (String node : nodes) {
+            eventually(() ->
+                    run(login(ready, node, "ann", password), "user quotas").contains("connections=50"));
+        }
+        assertThat(run(admin.apply(nodes.get(0)), "user remove ann")).contains("removed user ann");
+        for (String node : nodes) {
+            eventually(
+                    () -> run(login(ready, node, "ann", password), "user list").contains("Authentication failed"));
+        }
+
+        String members = Files.readString(data.resolve("members")).strip();
+        String certificate = data.resolve("security").resolve(LOOPBACK + ".pem").toString();
+        assertSucceeds(
+                "cluster",
+                "accounts",
+                "reset-admin",
+                ready.field("passwordFile"),
+                "--members",
+                members,
+                "--cluster-certificate",
+                certificate);
+        for (String node : nodes) {
+            eventually(() -> run(admin.apply(node), "user list").contains("prn::*,READ_UPDATE"));
+        }
+    }
+
+    private Map<String, String> login(ReadyLine ready, String node, String user, Path password) {
+        return Map.of(
+                "HOME", directory.toString(),
+                "HEADRACE_CONTROLLER", ready.controller(),
+                "HEADRACE_HTTP", node,
+                "HEADRACE_TRUST", ready.field("trust"),
+                "HEADRACE_USER", user,
+                "HEADRACE_PASSWORD_FILE", password.toString());
+    }
+
+    private static String run(Map<String, String> environment, String command) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+        new Main(InputStream.nullInputStream(), out, out, environment).run(command.split(" ", -1));
+        return output.toString(StandardCharsets.UTF_8);
+    }
+
     @Test
     void enforcesMutualTlsAndReloadsCertificateInZooKeeper() throws Exception {
         Path security = directory.resolve("security");
@@ -144,21 +210,21 @@ final class SecuredClusterIT {
         String certificate = mountAsSecret(security).toString();
         List<Integer> ports = freePorts(9);
         String servers = IntStream.range(0, 3)
-                .mapToObj(i -> (i + 1) + "=" + LOOPBACK + ":" + ports.get(i) + ":" + ports.get(i + 3))
+                .mapToObj(i -> LOOPBACK + ":" + ports.get(i + 6) + ":" + ports.get(i) + ":" + ports.get(i + 3))
                 .collect(Collectors.joining(","));
         List<ServerProcess> started = new ArrayList<>();
         try {
             for (int i = 0; i < 3; i++) {
                 started.add(ServerProcess.start(
                         directory,
+                        "server",
+                        "--roles",
                         "zookeeper",
                         "--data",
                         directory.resolve("zk" + i).toString(),
-                        "--port",
-                        ports.get(i + 6).toString(),
-                        "--id",
+                        "--member-id",
                         Integer.toString(i + 1),
-                        "--servers",
+                        "--members",
                         servers,
                         "--security",
                         "on",

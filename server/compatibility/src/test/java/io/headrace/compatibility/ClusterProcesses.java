@@ -25,7 +25,7 @@ final class ClusterProcesses implements Server {
     static ClusterProcesses start(String name, int nodes, Path logs) {
         Path data = ServerDirectories.createTemporary(name);
         try {
-            return new ClusterProcesses(data, ProcessCluster.start(SPEC, nodes, data, logs));
+            return new ClusterProcesses(data, ProcessCluster.startWithSeparateRoles(SPEC, nodes, data, logs));
         } catch (RuntimeException e) {
             ServerDirectories.remove(data);
             throw e;

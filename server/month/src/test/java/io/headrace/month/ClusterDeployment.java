@@ -25,7 +25,7 @@ import org.apache.hadoop.fs.RemoteIterator;
 
 /** Three nodes, three bookies and ZooKeeper in this JVM, and HDFS in another. */
 final class ClusterDeployment implements Deployment {
-    /** Each step of the clock checkpoints every changed partition, so 272 of them would dominate the run. */
+    /** Each step of the clock checkpoints every changed partition, so 27 of them would dominate the run. */
     private static final ClusterSpec SPEC =
             ClusterSpec.defaults().withPartitions(3, 1).withoutHazelcast();
 
@@ -41,7 +41,7 @@ final class ClusterDeployment implements Deployment {
     ClusterDeployment(Path directory, MonthClock clock) throws Exception {
         hdfs = new HdfsProcess(directory.resolve("hdfs"));
         ensemble = TestEnsemble.start(directory.resolve("ensemble"));
-        for (int i = 1; i < SPEC.ensembleSize(); i++) {
+        for (int i = 1; i < NODES; i++) {
             moreBookies.add(ensemble.startBookie(directory.resolve("bookie-" + i)));
         }
         hdfs.run(HdfsProcess.Command.AWAIT_READY);

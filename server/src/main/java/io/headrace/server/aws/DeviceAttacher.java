@@ -32,7 +32,7 @@ final class DeviceAttacher {
     }
 
     /** Attaches the network interface and returns its address. Amazon Linux configures the address and its routes. */
-    String attachInterface() throws IOException, InterruptedException {
+    void attachInterface() throws IOException, InterruptedException {
         JsonObject found = AwsCli.objects(
                         aws.call(
                                 "ec2",
@@ -52,7 +52,6 @@ final class DeviceAttacher {
                             "DeviceIndex",
                             1));
         }
-        return found.getString("PrivateIpAddress");
     }
 
     /**

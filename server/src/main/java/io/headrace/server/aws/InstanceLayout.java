@@ -51,10 +51,6 @@ record InstanceLayout(Path root) {
         return root.resolve("var/lib/headrace");
     }
 
-    Path dataDirectory(String service) {
-        return volume().resolve(service.equals("standalone") ? "data" : service);
-    }
-
     /** Reads the parameters that the user data has written. */
     StackParameters readParameters() throws IOException {
         Path file = configurationDirectory().resolve("stack");

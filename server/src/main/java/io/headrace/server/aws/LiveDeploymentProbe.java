@@ -60,7 +60,7 @@ final class LiveDeploymentProbe implements DeploymentProbe {
 
     @Override
     public boolean isInitialized() throws InterruptedException {
-        if (settings.get(Settings.ZOOKEEPER).isEmpty()) {
+        if (settings.zooKeeper().isEmpty()) {
             return StorageInspector.holdsServerData(settings.get(Settings.DATA));
         }
         try (ClusterAdmin admin = connect()) {
@@ -83,7 +83,6 @@ final class LiveDeploymentProbe implements DeploymentProbe {
     }
 
     private LogOptions logOptions() {
-        return LogOptions.of(settings.get(Settings.ZOOKEEPER).orElseThrow())
-                .withCertificate(ClusterSecurity.of(settings));
+        return LogOptions.of(settings.zooKeeper().orElseThrow()).withCertificate(ClusterSecurity.of(settings));
     }
 }

@@ -3,6 +3,8 @@ package io.headrace.server.aws;
 
 import io.headrace.platform.DaemonThreads;
 import io.headrace.server.StartException;
+import io.headrace.server.security.ClusterSecurity;
+import io.headrace.server.security.ClusterSecurityStore;
 import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Settings;
 import io.vertx.core.json.JsonObject;
@@ -156,12 +158,27 @@ public final class MachineAgent {
     private synchronized NodeHealth health() throws IOException {
         Settings settings = lifecycle.settings();
         if (security == null) {
-            security = new MachineSettings(stack, layout).loadSecurity(settings);
+            security = new MachineSettings(stack, layout)
+                    .loadSecurity(
+                            settings, stack.isCluster() ? Optional.of(followAccounts(settings)) : Optional.empty());
         }
         return NodeHealth.read(
                 URI.create("https://" + stack.hostName(machine.name()) + ":" + settings.get(Settings.HTTP_PORT)
                         + "/health"),
                 security);
+    }
+
+    /** The agent logs in with a token, so it needs the cluster's current signing key. */
+    private static ClusterSecurityStore followAccounts(Settings settings) throws IOException {
+        var unusedCertificate = ClusterSecurity.of(settings);
+        ClusterSecurityStore store = new ClusterSecurityStore(settings.requireZooKeeper());
+        try {
+            var unused = store.load();
+            return store;
+        } catch (IOException e) {
+            store.close();
+            throw e;
+        }
     }
 
     private void retry(String name, Step step) throws InterruptedException {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Starts and stops a machine's services. Each method either completes its step, or throws an exception that says what
+ * Starts and stops a machine's service. Each method either completes its step, or throws an exception that says what
  * it is waiting for, and must then be called again. Only {@link #settings} may be called from other threads.
  */
 final class MachineLifecycle {
@@ -36,7 +36,7 @@ final class MachineLifecycle {
     private final Settings settings;
     private final DeploymentProbe probe;
     private final String hostName;
-    private boolean hasStartedDependencies;
+    private boolean isPrepared;
     private int failedChecks;
 
     MachineLifecycle(
@@ -63,23 +63,30 @@ final class MachineLifecycle {
         return settings;
     }
 
-    /** Attaches the devices and starts the services, after rebuilding from long-term storage if that was requested. */
+    /** Attaches the devices and starts the service, after rebuilding from long-term storage if that was requested. */
     void start() throws IOException, InterruptedException {
-        if (!hasStartedDependencies) {
-            startDependencies();
-            hasStartedDependencies = true;
+        if (!isPrepared) {
+            prepare();
+            isPrepared = true;
         }
         // The consent covers the previewed loss, not that of volumes that fail later.
-        if (stack.allowsRebuild() && StackStatus.read(aws, stack.stack()).isCreating() && !probe.isInitialized()) {
+        if (stack.allowsRebuild() && StackStatus.read(aws, stack.stack()).isCreating() && needsRebuild()) {
             if (!machine.name().equals(StackParameters.MACHINES.get(0))) {
                 throw new IOException("waiting for machine one to rebuild the cluster");
             }
             out.println(services.rebuild());
         }
-        services.start(ServiceManager.nodeService(stack));
+        services.start();
     }
 
-    private void startDependencies() throws IOException, InterruptedException {
+    private boolean needsRebuild() throws IOException, InterruptedException {
+        if (stack.isCluster()) {
+            services.startWithoutNode();
+        }
+        return !probe.isInitialized();
+    }
+
+    private void prepare() throws IOException, InterruptedException {
         DeviceAttacher devices = new DeviceAttacher(machine, layout, programs);
         try {
             devices.mountVolume(hostName);
@@ -87,12 +94,10 @@ final class MachineLifecycle {
             signal("FAILURE");
             throw e;
         }
-        String address = devices.attachInterface();
+        devices.attachInterface();
         new StackSecrets(aws, stack.prefix()).download(layout);
         new ConfigurationFileStore(stack, layout, programs).install();
-        for (String service : services.install(machine.name(), address)) {
-            services.start(service);
-        }
+        services.prepareVolume(machine.name());
     }
 
     /** Signals success once the next machine may stop, because CloudFormation then stops it. */
@@ -153,11 +158,12 @@ final class MachineLifecycle {
                         status));
     }
 
-    /** Stops the services once the cluster can do without them. */
+    /** Stops the service once the cluster can do without it. */
     void stop() throws IOException, InterruptedException {
-        if (!services.isInstalled(ServiceManager.BOOKIE)
+        if (!stack.isCluster()
+                || !services.isInstalled()
                 || StackStatus.read(aws, stack.stack()).acceptsOutage()) {
-            stopServices();
+            services.stop();
             return;
         }
         // Check before locking, so that a waiting machine does not block a faulty one that may stop.
@@ -166,7 +172,7 @@ final class MachineLifecycle {
                 probe.tryLockMaintenance().orElseThrow(() -> new IOException("waiting for another machine to stop"));
         try (lock) {
             requireNoObstacles(List.of(hostName));
-            stopServices();
+            services.stop();
             if (machine.isAdded() && StackStatus.read(aws, machine.stackId()).isDeleting()) {
                 restoreReplicas();
             }
@@ -178,13 +184,6 @@ final class MachineLifecycle {
         if (!obstacles.isEmpty()) {
             throw new IOException("waiting until " + (hosts.isEmpty() ? "any" : "this") + " machine can stop safely: "
                     + String.join("; ", obstacles));
-        }
-    }
-
-    private void stopServices() throws IOException, InterruptedException {
-        for (String service :
-                List.of(ServiceManager.nodeService(stack), ServiceManager.BOOKIE, ServiceManager.ZOOKEEPER)) {
-            services.stop(service);
         }
     }
 

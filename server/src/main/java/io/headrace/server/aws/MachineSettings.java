@@ -3,6 +3,8 @@ package io.headrace.server.aws;
 
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
+import io.headrace.security.SecurityStore;
+import io.headrace.server.security.ClusterSecurityStore;
 import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
@@ -31,7 +33,11 @@ final class MachineSettings {
             Settings.STORE_PORT,
             Settings.HTTP_PORT,
             Settings.SECURITY,
+            Settings.MEMBERS,
+            Settings.MEMBER_ID,
+            Settings.ROLES,
             Settings.ZOOKEEPER,
+            Settings.BOOKIE_PORT,
             Settings.NODE,
             Settings.ZONE,
             Settings.CLUSTER_CERTIFICATE);
@@ -109,13 +115,16 @@ final class MachineSettings {
     private Map<Setting<?>, Object> defaults(String machine, String zone, Properties requested) {
         Map<Setting<?>, Object> values = new LinkedHashMap<>();
         Path certificate = layout.securityFile(InstanceLayout.CERTIFICATE);
-        values.put(Settings.DATA, layout.dataDirectory(ServiceManager.nodeService(stack)));
+        values.put(
+                Settings.DATA,
+                stack.isCluster() ? layout.volume() : layout.volume().resolve("data"));
         // The load balancer connects to the primary interface, and everyone else to the machine's own.
         values.put(Settings.HOST, "0.0.0.0");
         values.put(Settings.ADVERTISED_HOST, stack.hostName(machine));
         values.put(Settings.SECURITY, "on");
         values.put(Settings.ACCOUNTS, layout.securityFile(InstanceLayout.ACCOUNTS));
         values.put(Settings.SIGNING_KEYS, layout.securityFile(InstanceLayout.SIGNING_KEYS));
+        values.put(Settings.QUOTAS, layout.operatorFiles().resolve(SecurityStore.Document.QUOTAS.fileName()));
         // A gp3 volume has too few IOPS to read small appends one by one.
         stack.tier2()
                 .ifPresentOrElse(
@@ -123,11 +132,9 @@ final class MachineSettings {
         if (stack.isCluster()) {
             values.put(Settings.CLUSTER_CERTIFICATE, certificate);
             values.put(
-                    Settings.ZOOKEEPER,
-                    StackParameters.MACHINES.stream()
-                            .map(name -> stack.hostName(name) + ":2181")
-                            .collect(Collectors.joining(",")));
-            values.put(Settings.BOOKIES, "2/2/2");
+                    Settings.MEMBERS,
+                    StackParameters.MACHINES.stream().map(stack::hostName).collect(Collectors.joining(",")));
+            values.put(Settings.MEMBER_ID, StackParameters.MACHINES.indexOf(machine) + 1);
             values.put(Settings.ZONE, zone);
             // The volumes of the first three machines may come from a release that generated their node names.
             if (!StackParameters.MACHINES.contains(machine)) {
@@ -144,13 +151,15 @@ final class MachineSettings {
     /**
      * Loads the accounts, keys and certificates as a server does.
      *
+     * @param shared the accounts of a running cluster; empty for those in the files
      * @throws StartException if a server could not start with them
      */
-    ServerSecurity loadSecurity(Settings settings) {
+    ServerSecurity loadSecurity(Settings settings, Optional<ClusterSecurityStore> shared) {
         return ServerSecurity.ofNode(
                 settings,
                 Optional.of(new ProcessCertificate(
                         layout.securityFile(InstanceLayout.CERTIFICATE),
-                        layout.securityFile(GeneratedCertificates.CA_FILE))));
+                        layout.securityFile(GeneratedCertificates.CA_FILE))),
+                shared);
     }
 }

@@ -96,8 +96,9 @@ final class ParameterValidator {
 
     void checkFiles(Settings settings, InstanceLayout layout) {
         for (Setting<?> setting : Settings.ALL) {
-            // The server creates the audit log.
+            // The server creates the audit log, and quotas are optional.
             if (!setting.equals(Settings.AUDIT_LOG)
+                    && !setting.equals(Settings.QUOTAS)
                     && settings.get(setting) instanceof Optional<?> value
                     && value.orElse(null) instanceof Path file) {
                 require(
@@ -111,7 +112,7 @@ final class ParameterValidator {
 
     /** An ensemble of all bookies would leave none to spare, so no instance could ever be replaced. */
     void checkQuorums(Settings settings, int bookies) {
-        Quorums quorums = settings.get(Settings.BOOKIES);
+        Quorums quorums = settings.get(Settings.BOOKIES).orElse(Quorums.forBookies(bookies));
         require(
                 quorums.ensemble() < bookies,
                 "bookies=" + quorums + " needs " + (quorums.ensemble() + 1) + " machines, but there are " + bookies

@@ -2,35 +2,32 @@
 package io.headrace.server.aws;
 
 import io.headrace.persistence.ensemble.ZooKeeperMember;
+import io.headrace.server.settings.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Runs Headrace's processes on an instance, as systemd services of an unprivileged user. */
+/** Runs Headrace on an instance, as a systemd service of an unprivileged user. */
 final class ServiceManager {
 
     static final String USER = "headrace";
-    static final String BOOKIE = "bookie";
-    static final String ZOOKEEPER = "zookeeper";
 
-    /** The units are not enabled, because the agent must attach the volume first, also after a reboot. */
+    /** The unit is not enabled, because the agent must attach the volume first, also after a reboot. */
     private static final String UNIT = """
             [Unit]
             Description=Headrace %1$s
-            After=network-online.target %2$s
-            RequiresMountsFor=%3$s
-            AssertPathIsMountPoint=%3$s
+            After=network-online.target
+            RequiresMountsFor=%2$s
+            AssertPathIsMountPoint=%2$s
             StartLimitIntervalSec=0
             [Service]
             User=headrace
             SyslogIdentifier=headrace-%1$s
-            Environment=%4$s
-            ExecStart=%5$s
+            Environment=%3$s
+            ExecStart=%4$s
             TimeoutStopSec=120
             Restart=always
             RestartSec=2
@@ -49,8 +46,7 @@ final class ServiceManager {
         this.programs = programs;
     }
 
-    /** Returns the name of the service that clients connect to. */
-    static String nodeService(StackParameters stack) {
+    private String command() {
         return stack.isCluster() ? "server" : "standalone";
     }
 
@@ -77,74 +73,68 @@ final class ServiceManager {
                 layout.configurationDirectory().toString());
     }
 
-    /**
-     * Writes the units. In a shutdown, the node hands over its partitions first, and ZooKeeper stops last, because it must
-     * record the bookie's replacement.
-     *
-     * @param address the IP address of the machine's network interface
-     * @return the services that the node depends on
-     */
-    List<String> install(String machine, String address) throws IOException, InterruptedException {
-        List<String> dependencies = new ArrayList<>();
+    /** Adapts the directories of a volume that comes from an earlier release or from a snapshot. */
+    void prepareVolume(String machine) throws IOException {
+        Path previousNode = layout.volume().resolve("server");
+        Path node = layout.volume().resolve(Settings.Role.NODE.text());
+        if (Files.exists(previousNode) && Files.notExists(node)) {
+            Files.move(previousNode, node);
+        }
         int id = StackParameters.MACHINES.indexOf(machine) + 1;
-        if (stack.isCluster() && id > 0) {
-            String servers = IntStream.range(0, StackParameters.MACHINES.size())
-                    .mapToObj(index ->
-                            (index + 1) + "=" + stack.hostName(StackParameters.MACHINES.get(index)) + ":2888:3888")
-                    .collect(Collectors.joining(","));
-            writeUnit(ZOOKEEPER, "", "", " --host " + address + " --id " + id + " --servers " + servers);
-            dependencies.add(ZOOKEEPER);
-            // A restored ensemble has the host names of its new stack, and never contacts the old ones.
-            if (!stack.list("Snapshots").isEmpty()) {
-                ZooKeeperMember.allowNewAddress(layout.dataDirectory(ZOOKEEPER), id);
-            }
+        // A restored ensemble has the host names of its new stack, and never contacts the old ones.
+        if (stack.isCluster() && id > 0 && !stack.list("Snapshots").isEmpty()) {
+            ZooKeeperMember.allowNewAddress(layout.volume().resolve(Settings.Role.ZOOKEEPER.text()), id);
         }
-        if (stack.isCluster()) {
-            writeUnit(BOOKIE, unit(ZOOKEEPER), "", " --host " + address);
-            dependencies.add(BOOKIE);
+    }
+
+    /** Starts the service, unless it is running with all its roles. */
+    void start() throws IOException, InterruptedException {
+        start("");
+    }
+
+    /** Starts only ZooKeeper and the bookie, as a rebuild requires. */
+    void startWithoutNode() throws IOException, InterruptedException {
+        start(" --roles zookeeper,bookie");
+    }
+
+    private void start(String options) throws IOException, InterruptedException {
+        String javaOptions = stack.get("JavaOptions");
+        String text = UNIT.formatted(
+                command(),
+                layout.volume(),
+                javaOptions.isEmpty() ? "" : "\"HEADRACE_JAVA_OPTS=" + javaOptions + "\"",
+                layout.launcher() + " " + command() + " --config " + layout.settingsFile() + options);
+        if (!isInstalled() || !Files.readString(unitFile()).equals(text)) {
+            stop();
+            Files.createDirectories(unitFile().resolveSibling(""));
+            Files.writeString(unitFile(), text);
         }
-        String options = stack.get("JavaOptions");
-        writeUnit(
-                nodeService(stack),
-                unit(BOOKIE),
-                options.isEmpty() ? "" : "\"HEADRACE_JAVA_OPTS=" + options + "\"",
-                "");
         programs.run("systemctl", "daemon-reload");
-        return dependencies;
+        programs.run("systemctl", "start", unit());
     }
 
-    private void writeUnit(String service, String after, String environment, String options) throws IOException {
-        String command = layout.launcher() + " " + service + " --config " + layout.settingsFile() + " --data "
-                + layout.dataDirectory(service) + options;
-        Path directory = Files.createDirectories(layout.root().resolve("etc/systemd/system"));
-        Files.writeString(
-                directory.resolve(unit(service)),
-                UNIT.formatted(service, after, layout.volume(), environment, command));
+    private String unit() {
+        return "headrace-" + command() + ".service";
     }
 
-    private static String unit(String service) {
-        return "headrace-" + service + ".service";
+    private Path unitFile() {
+        return layout.root().resolve("etc/systemd/system").resolve(unit());
     }
 
-    void start(String service) throws IOException, InterruptedException {
-        programs.run("systemctl", "start", unit(service));
-    }
-
-    /** Stops a service if it is installed, and waits for its exit. */
-    void stop(String service) throws IOException, InterruptedException {
-        if (isInstalled(service)) {
-            programs.run("systemctl", "stop", unit(service));
+    /** Stops the service if it is installed, and waits for its exit. */
+    void stop() throws IOException, InterruptedException {
+        if (isInstalled()) {
+            programs.run("systemctl", "stop", unit());
         }
     }
 
-    boolean isInstalled(String service) {
-        return Files.exists(layout.root().resolve("etc/systemd/system").resolve(unit(service)));
+    boolean isInstalled() {
+        return Files.exists(unitFile());
     }
 
-    /** Returns how often systemd has restarted the node after an exit. */
+    /** Returns how often systemd has restarted the service after an exit. */
     int nodeRestarts() throws IOException, InterruptedException {
-        return Integer.parseInt(
-                programs.run("systemctl", "show", "--value", "--property=NRestarts", unit(nodeService(stack))));
+        return Integer.parseInt(programs.run("systemctl", "show", "--value", "--property=NRestarts", unit()));
     }
 
     /** Creates the class data archive in the background. It only speeds up restarts, so failures are ignored. */

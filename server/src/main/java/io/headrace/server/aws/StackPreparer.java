@@ -123,7 +123,7 @@ public final class StackPreparer {
                 StackParameters.MACHINES.get(0), stack.list("Zones").get(0), aws);
         files.installFromSource();
         validator.checkFiles(settings, layout);
-        machine.loadSecurity(settings).close();
+        machine.loadSecurity(settings, Optional.empty()).close();
         if (!stack.get("JavaOptions").isEmpty()) {
             // An option may name a log file on the volume.
             Files.createDirectories(layout.volume());

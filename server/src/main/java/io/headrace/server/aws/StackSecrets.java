@@ -20,7 +20,7 @@ import java.util.Map;
  * <ul>
  *   <li>{@code authority}: the CA's key store in Base64, for the maintenance instance.
  *   <li>{@code administrator}: a JSON object with the initial password and the CA certificate, for operators.
- *   <li>{@code accounts}: the accounts file, which operators edit and machines read.
+ *   <li>{@code accounts}: the accounts file of a single server, which operators edit; a cluster imports it once.
  *   <li>{@code machine}: a JSON object with the machines' certificate and signing keys.
  * </ul>
  */

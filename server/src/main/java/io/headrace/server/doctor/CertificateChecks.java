@@ -37,19 +37,17 @@ final class CertificateChecks {
             return; // Reported by ListenChecks.
         }
         for (Setting<Optional<Path>> setting : List.of(Settings.TLS_CERTIFICATE, Settings.CLUSTER_CERTIFICATE)) {
-            List<String> hosts =
-                    ListenChecks.listeners(
-                                    settings, settings.get(Settings.ZOOKEEPER).isPresent())
-                            .values()
-                            .stream()
-                            .filter(listener ->
-                                    certificateOf(listener, settings).equals(setting))
-                            // A separately advertised HTTP address implies a proxy with its own certificate.
-                            .filter(listener -> !listener.equals(Settings.ADVERTISED_HTTP)
-                                    || settings.get(listener).isEmpty())
-                            .map(listener -> exposure.of(listener, 0).host())
-                            .distinct()
-                            .toList();
+            List<String> hosts = ListenChecks.listeners(
+                            settings, settings.zooKeeper().isPresent())
+                    .values()
+                    .stream()
+                    .filter(listener -> certificateOf(listener, settings).equals(setting))
+                    // A separately advertised HTTP address implies a proxy with its own certificate.
+                    .filter(listener -> !listener.equals(Settings.ADVERTISED_HTTP)
+                            || settings.get(listener).isEmpty())
+                    .map(listener -> exposure.of(listener, 0).host())
+                    .distinct()
+                    .toList();
             settings.get(setting)
                     .ifPresent(file -> check(setting.name().replace('-', ' '), file, hosts, now, findings));
         }

@@ -34,6 +34,7 @@ import java.util.function.UnaryOperator;
 /** Checks a cluster from this machine. */
 final class ClusterChecks {
     private static final int CONNECT_MILLIS = 5_000;
+    private static final int MIN_PARTITIONS_PER_NODE = 3;
 
     private final Settings settings;
     private final Optional<ProcessCertificate> certificate;
@@ -62,7 +63,7 @@ final class ClusterChecks {
             Optional<ClusterMetadata> facts = admin.metadata();
             clusterId = facts.map(ClusterMetadata::id);
             Optional<Quorums> used = facts.isEmpty() ? Optional.empty() : findUsedQuorums(zooKeeper);
-            checkBookies(admin.bookies(), checkQuorums(used, findings), findings);
+            checkBookies(admin.bookies(), checkQuorums(used, admin.quorums().map(Quorums::parse), findings), findings);
             if (facts.isEmpty()) {
                 reportMissingBookies(admin.missingBookies(), Set.of(), id -> id, findings);
             } else {
@@ -123,7 +124,7 @@ final class ClusterChecks {
                 findings.problem(
                         "ZooKeeper",
                         server + " is unreachable: " + failure.get(),
-                        "start the server, or correct --" + Settings.ZOOKEEPER.name());
+                        "start the server, or correct --members or --zookeeper");
             } else {
                 reachable.add(address);
             }
@@ -155,15 +156,16 @@ final class ClusterChecks {
      * required to start a node but not to inspect the cluster.
      *
      * @param used the quorums of the cluster's logs, or empty if there are no logs or the lookup failed
+     * @param stored the quorums of nodes without the setting
      */
-    Quorums checkQuorums(Optional<Quorums> used, Findings findings) {
-        Quorums configured = settings.get(Settings.BOOKIES);
-        boolean isDefault = settings.isDefault(Settings.BOOKIES);
+    Quorums checkQuorums(Optional<Quorums> used, Optional<Quorums> stored, Findings findings) {
+        Optional<Quorums> configured = settings.get(Settings.BOOKIES);
+        Quorums expected = configured.or(() -> stored).or(() -> used).orElse(Quorums.forBookies(0));
         String option = "--" + Settings.BOOKIES.name();
-        String found = option + " is " + configured + (isDefault ? " by default" : "");
+        String found = option + " is " + expected + (configured.isEmpty() ? " by default" : "");
         if (used.isEmpty()) {
             findings.ok("copies", found + "; no existing log to compare it with");
-        } else if (used.get().equals(configured)) {
+        } else if (used.get().equals(expected)) {
             findings.ok("copies", found + ", matching the newest log");
         } else {
             findings.warning(
@@ -171,7 +173,7 @@ final class ClusterChecks {
                     found + ", but the newest log uses " + used.get(),
                     "start each node with the same value, such as " + option + " " + used.get());
         }
-        return isDefault ? used.orElse(configured) : configured;
+        return expected;
     }
 
     /** @param quorums the quorums that the bookies must satisfy */
@@ -257,7 +259,16 @@ final class ClusterChecks {
         long owners = nodes.stream().filter(node -> node.weight() > 0).count();
         if (owners == 0) {
             findings.problem(
-                    "nodes", "no live node can own partitions", "start a node, or restore the weight of a drained node");
+                    "nodes",
+                    "no live node can own partitions",
+                    "start a node, or restore the weight of a drained node");
+        } else if (segmentsPartitions < MIN_PARTITIONS_PER_NODE * owners) {
+            findings.warning(
+                    "partitions",
+                    owners + " nodes share " + segmentsPartitions
+                            + " segments partitions, too few to spread the load evenly",
+                    "use larger machines instead of more, or mirror the data to a cluster with more --"
+                            + Settings.SEGMENTS_PARTITIONS.name());
         }
     }
 

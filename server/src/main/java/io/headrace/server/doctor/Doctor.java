@@ -5,12 +5,15 @@ import io.headrace.codecs.node.Endpoint;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.StartException;
 import io.headrace.server.cli.session.CommandLogin;
+import io.headrace.server.membership.ProcessLayout;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
+import io.headrace.server.settings.SettingsException;
 import io.headrace.verticles.cluster.ReportedProblem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Runs all checks in dependency order. */
 public final class Doctor {
@@ -37,14 +40,15 @@ public final class Doctor {
         Findings findings = new Findings();
         settings.warnings()
                 .forEach(warning -> findings.warning("environment", warning, "correct or unset the variable"));
-        Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
+        Optional<String> zooKeeper = settings.zooKeeper();
         if (controller.isPresent()) {
             ClientChecks.run(controller.get(), login, findings);
         } else {
             MachineChecks.run(settings, findings);
             DirectoryChecks.run(settings.get(Settings.DATA), findings);
-            ListenChecks.run(settings, zooKeeper.isPresent(), findings);
-            CertificateChecks.run(settings, Instant.now(), findings);
+            Settings local = settings.get(Settings.MEMBERS).isEmpty() ? settings : checkLayout(findings);
+            ListenChecks.run(local, zooKeeper.isPresent(), findings);
+            CertificateChecks.run(local, Instant.now(), findings);
         }
         if (zooKeeper.isPresent()) {
             checkCluster(zooKeeper.get(), findings);
@@ -66,7 +70,7 @@ public final class Doctor {
     public Findings examineRunningServer(List<ReportedProblem> problems) throws InterruptedException {
         Findings findings = examineProcess(settings);
         DirectoryChecks.run(settings.get(Settings.DATA), findings);
-        Optional<String> zooKeeper = settings.get(Settings.ZOOKEEPER);
+        Optional<String> zooKeeper = settings.zooKeeper();
         if (zooKeeper.isPresent()) {
             checkCluster(zooKeeper.get(), findings);
         } else {
@@ -81,6 +85,20 @@ public final class Doctor {
         MachineChecks.run(settings, findings);
         CertificateChecks.run(settings, Instant.now(), findings);
         return findings;
+    }
+
+    /** Returns the settings with this machine's address. */
+    private Settings checkLayout(Findings findings) {
+        try {
+            ProcessLayout layout = ProcessLayout.of(settings);
+            findings.ok(
+                    "roles", layout.roles().stream().map(Settings.Role::text).collect(Collectors.joining(",")));
+            return layout.settings();
+        } catch (StartException | SettingsException e) {
+            findings.problem(
+                    "members", String.valueOf(e.getMessage()), "correct the settings, or the server will not start");
+            return settings;
+        }
     }
 
     private void checkCluster(String zooKeeper, Findings findings) throws InterruptedException {

@@ -206,7 +206,9 @@ public final class StopSafetyCheck {
     private void checkNodes(Machine machine, Set<String> obstacles) {
         ClusterView view = cluster.view();
         if (view.nodes().values().stream()
-                .noneMatch(node -> !machine.has(node.bus().host()) && node.weight() > 0 && node.faults().isEmpty())) {
+                .noneMatch(node -> !machine.has(node.bus().host())
+                        && node.weight() > 0
+                        && node.faults().isEmpty())) {
             obstacles.add("without " + machine + ", no healthy node could own partitions");
         }
         if (view.owners().size() < cluster.partitions()) {

@@ -138,13 +138,18 @@ public final class BookieHealthServer {
 
     private void addTo(MetricSamples to) {
         BookieReport current = report.get();
-        to.add(Metric.BOOKIE_READY, current.problems().isEmpty());
-        to.add(Metric.BOOKIE_UNVERIFIED_LEDGERS, current.unverifiedLedgers());
-        to.add(Metric.BOOKIE_ADDED_ENTRIES, current.addedEntries());
-        to.add(Metric.BOOKIE_ADDED_BYTES, current.addedBytes());
+        addTo(to, current);
         to.add(Metric.DISK_SYNC_SECONDS, current.syncMillis() / 1e3);
         to.add(Metric.PROBLEMS, certificates.problems().size(), Problem.Kind.CERTIFICATE_EXPIRING.label());
         certificates.addTo(to);
+    }
+
+    /** Adds the metrics that a bookie has also in the process of a node. */
+    public static void addTo(MetricSamples to, BookieReport report) {
+        to.add(Metric.BOOKIE_READY, report.problems().isEmpty());
+        to.add(Metric.BOOKIE_UNVERIFIED_LEDGERS, report.unverifiedLedgers());
+        to.add(Metric.BOOKIE_ADDED_ENTRIES, report.addedEntries());
+        to.add(Metric.BOOKIE_ADDED_BYTES, report.addedBytes());
     }
 
     /** Blocks until the listener has stopped. */

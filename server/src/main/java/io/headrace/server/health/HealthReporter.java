@@ -2,6 +2,7 @@
 package io.headrace.server.health;
 
 import io.headrace.persistence.disk.DiskProbe;
+import io.headrace.persistence.ensemble.BookieReport;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.cli.Version;
 import io.headrace.server.storage.LocalJournal;
@@ -10,6 +11,7 @@ import io.headrace.verticles.cluster.ReportedProblem;
 import io.headrace.verticles.host.HostedPartition;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.wire.WireCounters;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -41,6 +43,7 @@ public final class HealthReporter {
     private final LongTermStorage tier2;
     private final Optional<ClusterMonitor> cluster;
     private final List<Supplier<List<Problem>>> sources = new CopyOnWriteArrayList<>();
+    private volatile Optional<Supplier<BookieReport>> bookie = Optional.empty();
     private volatile boolean isOpen;
 
     /** Set once a cluster node has been ready. After a failover, all nodes would otherwise leave the load balancer together. */
@@ -81,6 +84,11 @@ public final class HealthReporter {
     /** Adds a problem source, which may be called from any thread and must not block. */
     public void addSource(Supplier<List<Problem>> source) {
         sources.add(source);
+    }
+
+    /** Includes the bookie of this process in the report. */
+    public void watchBookie(Supplier<BookieReport> report) {
+        bookie = Optional.of(report);
     }
 
     /** Returns this node's current problems. */
@@ -200,6 +208,9 @@ public final class HealthReporter {
                 problems.put(partition.name(), problem);
             }
         }
+        Optional<BookieReport> own = bookie.map(Supplier::get);
+        // A rolling restart continues when this process is first ready, and then depends on its replicas.
+        healthy &= toleratesTakeovers || !own.map(BookieReport::isVerifying).orElse(false);
         if (healthy && cluster.isPresent()) {
             toleratesTakeovers = true;
         }
@@ -221,6 +232,12 @@ public final class HealthReporter {
             details.put("checkpointProblems", new JsonObject(problems));
         }
         cluster.ifPresent(watch -> details.put("cluster", watch.toJson()));
+        own.ifPresent(report -> details.put(
+                "bookie",
+                JsonObject.of(
+                        "id", report.id(),
+                        "zone", report.zone().orElse(null),
+                        "problems", new JsonArray(report.problems()))));
         journal.ifPresent(local -> details.put(
                 "disk",
                 new JsonObject()

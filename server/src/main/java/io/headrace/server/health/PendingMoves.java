@@ -23,8 +23,7 @@ public final class PendingMoves {
     public static SortedMap<String, String> of(int segmentsPartitions, int streamsPartitions, ClusterView view) {
         ClusterPartitions partitions = new ClusterPartitions(
                 NodePartitions.segmentsNames(segmentsPartitions), NodePartitions.streamsNames(streamsPartitions));
-        Map<String, String> targets =
-                AssignmentPlanner.targets(partitions, view);
+        Map<String, String> targets = AssignmentPlanner.targets(partitions, view);
         SortedMap<String, String> moves = new TreeMap<>();
         partitions.all().forEach(partition -> {
             String owner = view.owners().getOrDefault(partition, "nobody");

@@ -51,8 +51,8 @@ final class CertificateCommand extends ServerCommand {
             console()
                     .out()
                     .println("created certificate " + certificate + " for " + hosts.get(0)
-                            + "; copy it to that machine along with authority.pem, accounts and signing-keys from the"
-                            + " same directory");
+                            + "; copy it to that machine along with authority.pem, and for a new cluster also accounts,"
+                            + " from the same directory");
         } catch (IOException e) {
             throw CommandException.failed(
                     "cannot create certificate in " + directory + ": " + IoErrorMessages.describe(e));

@@ -9,7 +9,6 @@ import io.headrace.server.doctor.StopSafetyCheck;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Settings;
-import io.headrace.server.settings.SettingsException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +26,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             ClusterCommands.Start.class,
             CertificateCommand.class,
+            ClusterAccountCommands.class,
             ClusterCommands.Status.class,
             ClusterRebuildCommand.class,
             ClusterCommands.SafeToStop.class,
@@ -61,9 +61,16 @@ final class ClusterCommands extends BaseCommand {
     /** A command that connects to a running cluster. Its options are read through {@link #settings}. */
     abstract static class AdminCommand extends ServerCommand {
         @Option(
+                names = "--members",
+                paramLabel = "HOSTS",
+                description = "The cluster's members, as given to headrace server (env: HEADRACE_MEMBERS).")
+        @Nullable
+        String members;
+
+        @Option(
                 names = "--zookeeper",
                 paramLabel = "HOSTS",
-                description = "ZooKeeper connection string (env: HEADRACE_ZOOKEEPER).")
+                description = "ZooKeeper connection string, instead of --members (env: HEADRACE_ZOOKEEPER).")
         @Nullable
         String zooKeeper;
 
@@ -92,9 +99,7 @@ final class ClusterCommands extends BaseCommand {
         final int run() throws InterruptedException {
             Logging.setLevel(Settings.LogLevel.ERROR);
             Settings settings = settings();
-            String address = settings.get(Settings.ZOOKEEPER)
-                    .orElseThrow(() -> new SettingsException(
-                            "the ZooKeeper address is required; specify it with --" + Settings.ZOOKEEPER.name()));
+            String address = settings.requireZooKeeper();
             LogOptions logs = LogOptions.of(address).withCertificate(ClusterSecurity.of(settings));
             return run(new Target(new ClusterOperations(address, console().out()), logs));
         }

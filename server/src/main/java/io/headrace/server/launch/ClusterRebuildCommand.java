@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
         description = {
             "Rebuilds partitions, or a whole cluster, from long-term storage.",
             "This is the last resort when a log or ZooKeeper's data is permanently lost: each rebuilt partition"
-                    + " returns to its newest checkpoint. No data is deleted from the storage. Stop all clients and"
-                    + " nodes first. For a whole cluster, also start ZooKeeper and the bookies with empty"
+                    + " returns to its newest checkpoint. No data is deleted from the storage. Stop all clients, and"
+                    + " restart the servers with --roles zookeeper,bookie; for a whole cluster, with empty"
                     + " directories. See docs/operations/disaster-recovery.md."
         })
 final class ClusterRebuildCommand extends ServerCommand {
@@ -36,6 +36,7 @@ final class ClusterRebuildCommand extends ServerCommand {
     ClusterRebuildCommand() {
         super(List.of(
                 Settings.TIER2,
+                Settings.MEMBERS,
                 Settings.ZOOKEEPER,
                 Settings.BOOKIES,
                 Settings.CLUSTER_CERTIFICATE,

@@ -1,45 +1,43 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.launch;
 
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
-import io.headrace.server.partition.PartitionCounts;
+import io.headrace.server.membership.ProcessLayout;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
-import io.headrace.server.storage.NodeFile;
+import io.headrace.server.storage.DataDirectory;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@code headrace cluster start}, which runs a trial cluster on this machine. ZooKeeper, three bookies and
- * three nodes run as separate processes, so each can be killed to observe failover. They exit with this process.
+ * Implements {@code headrace cluster start}, which runs a trial cluster on this machine. Its three members are separate
+ * processes, so each can be killed to observe failover. They exit with this process.
  */
 final class LocalCluster {
     static final String DESCRIPTION =
-            "Runs a local cluster with ZooKeeper, three bookies and three nodes, each in a separate" + " process.";
+            "Runs a local cluster of three processes, each with ZooKeeper, a bookie and a node.";
 
     /** Default data directory. */
     static final String DEFAULT_DATA_DIRECTORY = "data-cluster";
@@ -64,9 +62,10 @@ final class LocalCluster {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCluster.class);
     private static final int MEMBERS = 3;
 
-    /** Grace period for each group of members to exit before they are killed. Killing them loses no data. */
-    private static final long STOP_TIMEOUT_SECONDS = 3;
+    /** Grace period for the members to exit before they are killed. Killing them loses no data. */
+    private static final long STOP_TIMEOUT_SECONDS = 15;
 
+    private static final int POLL_MILLIS = 20;
     private static final String READY = "READY ";
     private static final String TLS = "tls://";
 
@@ -78,13 +77,13 @@ final class LocalCluster {
      */
     private static final List<String> IGNORE_SIGINT = List.of("sh", "-c", "trap '' INT; exec \"$0\" \"$@\"");
 
-    /** System property with the nodes' memory limits. The launcher omits it if the user has set a limit. */
+    /** System property with the members' memory limits. The launcher omits it if the user has set a limit. */
     private static final String NODE_OPTIONS_PROPERTY = "headrace.cluster.node.options";
 
     private final Settings settings;
     private final StartedComponents started;
     private final Path directory;
-    private final Set<Integer> ports = new HashSet<>();
+    private final PortAllocator ports = new PortAllocator();
 
     /** Security arguments passed to all members. */
     private List<String> security = List.of();
@@ -104,7 +103,9 @@ final class LocalCluster {
      * @throws StartException if startup fails, after stopping any members already started
      */
     static Server<ServerAddresses> start(Settings settings, Path directory) {
-        return Server.start(started -> new LocalCluster(settings, directory, started).start());
+        return Server.start(
+                started -> new LocalCluster(settings, directory, started).start(),
+                Duration.ofSeconds(STOP_TIMEOUT_SECONDS));
     }
 
     /** Makes this member process exit when its parent exits. */
@@ -119,37 +120,18 @@ final class LocalCluster {
         Files.createDirectories(directory);
         if (settings.get(Settings.SECURITY).isSecured()) {
             Path certificate = ClusterSecurity.prepare(directory.resolve("security"), List.of("127.0.0.1"));
-            String mode = settings.get(Settings.SECURITY).name().toLowerCase(Locale.ROOT);
-            security = List.of("--security", mode, "--cluster-certificate", certificate.toString());
+            security = List.of("--cluster-certificate", certificate.toString());
         }
-        String zooKeeper = "127.0.0.1:" + freePort();
-        List<Member> ensemble = addGroup("ZooKeeper");
-        ensemble.add(launch("zookeeper", "zookeeper", "--port", portOf(zooKeeper)));
-        awaitReady(ensemble.get(0));
-        List<Member> bookies = addGroup("bookies");
-        for (int i = 1; i <= MEMBERS; i++) {
-            bookies.add(launch(
-                    "bookie-" + i,
-                    "bookie",
-                    "--port",
-                    freePort(),
-                    "--bookie-http-port",
-                    "0",
-                    "--zookeeper",
-                    zooKeeper));
-        }
-        for (Member bookie : bookies) {
-            awaitReady(bookie);
-        }
-        List<Member> nodes = addGroup("nodes");
+        String ensemble = readOrCreateMembers();
+        List<Member> members = started.add("members", new ArrayList<>(), this::stop);
         for (int i = 0; i < MEMBERS; i++) {
-            nodes.add(launchNode(i, zooKeeper));
+            members.add(launchMember(i, ensemble));
         }
-        List<JsonObject> addresses = new ArrayList<>();
-        for (Member node : nodes) {
-            addresses.add(awaitReady(node));
-        }
-        LOG.info("Cluster ZooKeeper is at {}; data and logs are in {}", zooKeeper, directory);
+        List<JsonObject> addresses = awaitReady(members);
+        LOG.info(
+                "Cluster ZooKeeper is at {}; data and logs are in {}",
+                settings.with(Settings.MEMBERS, ensemble).requireZooKeeper(),
+                directory);
         // Clients expect the scheme only before the first controller address.
         String controllers = joinAddresses("controller", addresses).replace("," + TLS, ",");
         JsonObject extras = addresses.get(0).copy();
@@ -158,76 +140,72 @@ final class LocalCluster {
                 controllers, joinAddresses("store", addresses), joinAddresses("http", addresses), extras);
     }
 
-    /** Registers a group of members that are stopped together. */
-    private List<Member> addGroup(String kind) {
-        return started.add(kind, new ArrayList<>(), this::stop);
+    /** Returns the member list. It is stored, because each ZooKeeper server is tied to its address. */
+    private String readOrCreateMembers() throws IOException {
+        Path file = directory.resolve("members");
+        if (Files.notExists(file)) {
+            List<String> members = new ArrayList<>();
+            for (int i = 0; i < (adoptPreviousLayout() ? 1 : MEMBERS); i++) {
+                members.add(ports.nextMember());
+            }
+            AtomicFileWriter.write(file, (String.join(",", members) + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+        return Files.readString(file).strip();
     }
 
-    private Member launchNode(int index, String zooKeeper) throws IOException {
-        return launch(
-                "node-" + (index + 1),
-                "server",
-                "--node",
-                "node-" + (index + 1),
-                "--zookeeper",
-                zooKeeper,
-                "--bookies",
-                // With an ensemble of two, writes continue if one of the three bookies fails.
-                "2/2/2",
-                "--tier2",
+    /**
+     * Moves the directories of version 0.4.0, which had one per process, to their members. Can be repeated after a crash.
+     *
+     * @return whether the cluster is from that version, and therefore has a single ZooKeeper server
+     */
+    private boolean adoptPreviousLayout() throws IOException {
+        for (int number = 1; number <= MEMBERS; number++) {
+            for (Settings.Role role : Settings.Role.values()) {
+                Path previous = directory.resolve(role.text() + (role == Settings.Role.ZOOKEEPER ? "" : "-" + number));
+                if (Files.exists(previous)) {
+                    // Fails if the previous version is running.
+                    DataDirectory.open(previous, ProcessLayout.marker(role)).close();
+                    Files.move(
+                            previous,
+                            Files.createDirectories(directory.resolve(nameOf(number)))
+                                    .resolve(role.text()));
+                }
+            }
+        }
+        return Files.exists(directory.resolve(nameOf(1)).resolve(Settings.Role.ZOOKEEPER.text()));
+    }
+
+    private static String nameOf(int number) {
+        return "member-" + number;
+    }
+
+    private Member launchMember(int index, String ensemble) throws IOException {
+        Map<Setting<?>, String> options = new LinkedHashMap<>();
+        for (Setting<?> setting : SETTINGS) {
+            options.put(setting, settings.text(setting));
+        }
+        for (Setting<Integer> port :
+                List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT, Settings.HAZELCAST_PORT)) {
+            options.put(port, port(settings.get(port), index));
+        }
+        options.put(Settings.BUS_PORT, ports.next());
+        options.put(Settings.BOOKIE_PORT, ports.next());
+        options.put(Settings.MEMBERS, ensemble);
+        options.put(Settings.MEMBER_ID, Integer.toString(index == 0 || ensemble.contains(",") ? index + 1 : 0));
+        options.put(Settings.NODE, "node-" + (index + 1));
+        options.put(
+                Settings.TIER2,
                 settings.get(Settings.TIER2)
                         .orElse(directory.resolve("tier2").toUri())
-                        .toString(),
-                "--segments-partitions",
-                partitionCount(Settings.SEGMENTS_PARTITIONS, PartitionCounts.LOCAL_CLUSTER.segmentsPartitions()),
-                "--streams-partitions",
-                partitionCount(Settings.STREAMS_PARTITIONS, PartitionCounts.LOCAL_CLUSTER.streamsPartitions()),
-                "--retention-check-interval",
-                settings.text(Settings.RETENTION_CHECK_INTERVAL),
-                "--watermark-period",
-                settings.text(Settings.WATERMARK_PERIOD),
-                "--scaling-speedup",
-                settings.text(Settings.SCALING_SPEEDUP),
-                "--controller-port",
-                port(settings.get(Settings.CONTROLLER_PORT), index),
-                "--store-port",
-                port(settings.get(Settings.STORE_PORT), index),
-                "--http-port",
-                port(settings.get(Settings.HTTP_PORT), index),
-                "--cluster-manager",
-                settings.text(Settings.CLUSTER_MANAGER),
-                "--hazelcast-port",
-                port(settings.get(Settings.HAZELCAST_PORT), index),
-                "--bus-port",
-                freePort());
-    }
-
-    /** Returns the value to pass to a node. An empty value keeps the count of an existing cluster. */
-    private String partitionCount(Setting<Optional<Integer>> setting, int defaultCount) {
-        boolean exists = IntStream.rangeClosed(1, MEMBERS)
-                .anyMatch(node -> Files.exists(directory.resolve("node-" + node).resolve(NodeFile.NAME)));
-        return exists
-                ? settings.text(setting)
-                : settings.get(setting).orElse(defaultCount).toString();
+                        .toString());
+        List<String> arguments = new ArrayList<>(List.of("server"));
+        options.forEach((setting, value) -> arguments.add("--" + setting.name() + "=" + value));
+        return launch(nameOf(index + 1), arguments);
     }
 
     /** Returns the configured port plus the node index, or a free port if the configured port is 0. */
     private String port(int first, int index) throws IOException {
-        return first == 0 ? freePort() : Integer.toString(first + index);
-    }
-
-    private String freePort() throws IOException {
-        while (true) {
-            try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                if (ports.add(socket.getLocalPort())) {
-                    return Integer.toString(socket.getLocalPort());
-                }
-            }
-        }
-    }
-
-    private static String portOf(String address) {
-        return address.substring(address.indexOf(':') + 1);
+        return first == 0 ? ports.next() : Integer.toString(first + index);
     }
 
     private static String joinAddresses(String name, List<JsonObject> addresses) {
@@ -238,20 +216,20 @@ final class LocalCluster {
     private record Member(String name, Process process, Path log) {}
 
     /** Starts a member process with its own data directory and log file. */
-    private Member launch(String name, String... arguments) throws IOException {
+    private Member launch(String name, List<String> arguments) throws IOException {
         Path log = directory.resolve(name + ".log");
         List<String> command = new ArrayList<>(IGNORE_SIGINT);
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // These include the memory limits, which the launcher has sized for one member.
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
         String nodeOptions = System.getProperty(NODE_OPTIONS_PROPERTY);
-        if (nodeOptions != null && arguments[0].equals("server")) {
+        if (nodeOptions != null) {
             command.addAll(List.of(nodeOptions.split(",", -1)));
         }
 
         command.add("-D" + PARENT_PROPERTY + "=" + ProcessHandle.current().pid());
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
-        command.addAll(List.of(arguments));
+        command.addAll(arguments);
         command.addAll(List.of("--data", directory.resolve(name).toString()));
         command.addAll(security);
         ProcessBuilder builder = new ProcessBuilder(command)
@@ -268,16 +246,33 @@ final class LocalCluster {
         return member;
     }
 
-    private static JsonObject awaitReady(Member member) throws IOException {
-        try (BufferedReader output =
-                new BufferedReader(new InputStreamReader(member.process.getInputStream(), StandardCharsets.UTF_8))) {
-            String line = output.readLine();
-            if (line == null || !line.startsWith(READY)) {
-                throw new StartException(
-                        member.name + " failed to start: " + lastLine(member.log) + " (see " + member.log + ")");
+    /** Watches all members, because the others would wait for one that has failed. */
+    private static List<JsonObject> awaitReady(List<Member> members) throws IOException, InterruptedException {
+        List<JsonObject> addresses = new ArrayList<>();
+        for (Member member : members) {
+            InputStream output = member.process.getInputStream();
+            while (output.available() == 0) {
+                for (Member any : members) {
+                    if (!any.process.isAlive()) {
+                        throw startFailure(any);
+                    }
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
-            return new JsonObject(line.substring(READY.length()));
+            try (BufferedReader lines = new BufferedReader(new InputStreamReader(output, StandardCharsets.UTF_8))) {
+                String line = lines.readLine();
+                if (line == null || !line.startsWith(READY)) {
+                    throw startFailure(member);
+                }
+                addresses.add(new JsonObject(line.substring(READY.length())));
+            }
         }
+        return addresses;
+    }
+
+    private static StartException startFailure(Member member) throws IOException {
+        return new StartException(
+                member.name + " failed to start: " + lastLine(member.log) + " (see " + member.log + ")");
     }
 
     private static String lastLine(Path log) throws IOException {

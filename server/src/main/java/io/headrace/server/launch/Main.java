@@ -16,9 +16,7 @@ public final class Main {
 
     private static final List<Class<?>> SERVER_COMMANDS = List.of(
             ServiceCommands.Standalone.class,
-            ServiceCommands.Node.class,
-            ServiceCommands.Bookie.class,
-            ServiceCommands.ZooKeeper.class,
+            ServiceCommands.Cluster.class,
             ClusterCommands.class,
             AwsCommands.class,
             DemoCommand.class,

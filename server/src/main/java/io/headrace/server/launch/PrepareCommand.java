@@ -6,6 +6,7 @@ import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.server.StartException;
 import io.headrace.server.demo.Demo;
 import io.headrace.server.doctor.Doctor;
+import io.headrace.server.node.ClusterServer;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
 import io.headrace.tiering.compression.ZstdLibrary;
@@ -17,6 +18,8 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -28,7 +31,7 @@ import picocli.CommandLine.ExitCode;
         description = "Loads the classes to include in the class data sharing archive.")
 final class PrepareCommand extends ServerCommand {
     @Override
-    int run() {
+    int run() throws InterruptedException {
         Logging.setLevel(Settings.LogLevel.ERROR);
         PrintStream discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         try {
@@ -63,6 +66,42 @@ final class PrepareCommand extends ServerCommand {
             // The archive still speeds up unsecured starts.
             log().error("Failed to archive the security classes; startup with access control will be slower", e);
         }
+        try {
+            runCluster(commands);
+        } catch (StartException | IOException e) {
+            log().error("Failed to archive the cluster classes; a cluster will start more slowly", e);
+        }
         return ExitCode.OK;
+    }
+
+    /** Must be last, because ZooKeeper runs until the process exits. */
+    private static void runCluster(Main commands) throws IOException, InterruptedException {
+        Logging.silenceStorage();
+        Path data = TemporaryServer.createDirectory();
+        PortAllocator ports = new PortAllocator();
+        Map<String, String> options = new HashMap<>(Map.of(
+                "data",
+                data.toString(),
+                "members",
+                ports.nextMember(),
+                "bookies",
+                "1/1/1",
+                "segments-partitions",
+                "1",
+                "streams-partitions",
+                "1",
+                "tier2",
+                data.resolve("tier2").toUri().toString()));
+        for (String listener : List.of("controller", "store", "http", "bus", "hazelcast", "bookie")) {
+            options.put(listener + "-port", ports.next());
+        }
+        ClusterServer server = new ClusterServer(Settings.resolve(options, Map.of(), null), true);
+        try {
+            commands.run("scope", "create", "s", "--controller", server.start().getString("controller"));
+            commands.run("cluster", "status", "--members", options.get("members"));
+        } finally {
+            server.stop();
+            TemporaryServer.remove(data);
+        }
     }
 }

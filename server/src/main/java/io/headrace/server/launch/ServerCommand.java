@@ -105,11 +105,15 @@ abstract class ServerCommand extends BaseCommand {
     /** Prints the READY line, blocks until the server has stopped, and returns the exit code. */
     final <A> int serve(Server<A> server, Function<A, String> toJson) throws InterruptedException {
         if (ShutdownHooks.addHook(server::stopOrHalt)) {
-            console().out().println("READY " + toJson.apply(server.addresses()));
-            console().out().flush();
+            printReady(toJson.apply(server.addresses()));
         }
         server.awaitShutdown();
         return ExitCode.OK;
+    }
+
+    final void printReady(String addresses) {
+        console().out().println("READY " + addresses);
+        console().out().flush();
     }
 
     static int exitCode(boolean succeeded) {

@@ -45,16 +45,7 @@ final class TemporaryServer implements AutoCloseable {
 
     /** Starts a server with additional settings, given by name. */
     static TemporaryServer start(Map<String, String> extraSettings) {
-        Path data;
-        try {
-            data = Files.createTempDirectory("headrace-demo");
-        } catch (IOException e) {
-            throw new StartException(
-                    "cannot create a temporary directory in " + System.getProperty("java.io.tmpdir") + " ("
-                            + IoErrorMessages.describe(e) + "); choose another location with -Djava.io.tmpdir=DIR in "
-                            + EnvVariables.JAVA_OPTS,
-                    e);
-        }
+        Path data = createDirectory();
         Map<String, String> options = new HashMap<>(extraSettings);
         options.putAll(Map.of("data", data.toString(), "controller-port", "0", "store-port", "0", "http-port", "0"));
         try {
@@ -65,6 +56,18 @@ final class TemporaryServer implements AutoCloseable {
         } catch (StartException e) {
             remove(data);
             throw e;
+        }
+    }
+
+    static Path createDirectory() {
+        try {
+            return Files.createTempDirectory("headrace-demo");
+        } catch (IOException e) {
+            throw new StartException(
+                    "cannot create a temporary directory in " + System.getProperty("java.io.tmpdir") + " ("
+                            + IoErrorMessages.describe(e) + "); choose another location with -Djava.io.tmpdir=DIR in "
+                            + EnvVariables.JAVA_OPTS,
+                    e);
         }
     }
 
@@ -80,7 +83,7 @@ final class TemporaryServer implements AutoCloseable {
         }
     }
 
-    private static void remove(Path directory) {
+    static void remove(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);

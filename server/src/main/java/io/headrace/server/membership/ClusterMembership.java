@@ -4,12 +4,12 @@ package io.headrace.server.membership;
 import io.headrace.server.FatalErrorHandler;
 import io.headrace.server.StartException;
 import io.headrace.server.health.PendingMoves;
-import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.NodeFile;
 import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterPartitions;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.host.FeatureLevel;
@@ -23,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -74,8 +73,9 @@ public final class ClusterMembership {
      * @param facts the cluster ID and partition layout
      * @param node the node name
      * @param storedLevel the feature level that the cluster metadata allowed when the node joined
+     * @param isFounder whether the cluster had not assigned its partitions yet, so that this node waits for its peers
      */
-    public record Member(ClusterMetadata facts, String node, FeatureLevel storedLevel) {}
+    public record Member(ClusterMetadata facts, String node, FeatureLevel storedLevel, boolean isFounder) {}
 
     private final Settings settings;
     private final String zooKeeper;
@@ -105,7 +105,9 @@ public final class ClusterMembership {
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
             session.closePreviousSession(zooKeeper, sessionMillis);
             awaitNameAvailable(admin, node);
-            return new Member(facts, node, admin.storedLevel());
+            boolean isFounder = !settings.get(Settings.MEMBERS).isEmpty()
+                    && admin.view().assignment().nodes().isEmpty();
+            return new Member(facts, node, admin.storedLevel(), isFounder);
         }
     }
 
@@ -182,35 +184,46 @@ public final class ClusterMembership {
     }
 
     /**
-     * Waits until every partition has an owner and this node's partitions serve. Startup continues on timeout, because
-     * an incomplete or damaged cluster needs running nodes to be repaired.
+     * Waits until every partition has an owner and this node's partitions serve. Startup continues if they stop making
+     * progress, because an incomplete or damaged cluster needs running nodes to be repaired.
      *
-     * @param awaitsBalance whether to wait also for pending moves, and for the retries of partitions that failed to open
+     * @param probe if present, also waits for pending moves, and until the partitions on all nodes serve
      */
     public static void awaitServing(
-            String node, ClusterState state, NodePartitions partitions, PartitionHost host, boolean awaitsBalance)
+            String node,
+            ClusterState state,
+            ClusterPartitions partitions,
+            PartitionHost host,
+            Optional<ServingProbe> probe)
             throws InterruptedException {
-        List<String> segments = partitions.segmentsNames();
-        List<String> streams = partitions.streamsNames();
-        BooleanSupplier isServing = () -> {
+        IntSupplier remaining = () -> {
             ClusterView view = state.view();
             Set<String> opened = host.partitions().stream()
                     .filter(partition -> partition.state() == HostedPartition.State.SERVING
-                            || (!awaitsBalance && partition.failure().isPresent()))
+                            || (probe.isEmpty() && partition.failure().isPresent()))
                     .<String>map(HostedPartition::name)
                     .collect(Collectors.toSet());
-            return view.nodes().containsKey(node)
-                    && view.owners().keySet().containsAll(segments)
-                    && view.owners().keySet().containsAll(streams)
-                    && view.owners().entrySet().stream()
-                            .allMatch(owner -> !owner.getValue().equals(node) || opened.contains(owner.getKey()))
-                    && (!awaitsBalance
-                            || PendingMoves.of(segments.size(), streams.size(), view)
-                                    .isEmpty());
+            return (view.nodes().containsKey(node) ? 0 : 1)
+                    + (int) partitions
+                            .all()
+                            .filter(name ->
+                                    view.owners().getOrDefault(name, node).equals(node) && !opened.contains(name))
+                            .count()
+                    + probe.map(remote -> remote.poll()
+                                    + PendingMoves.of(
+                                                    partitions.segments().size(),
+                                                    partitions.streams().size(),
+                                                    view)
+                                            .size())
+                            .orElse(0);
         };
-        Duration timeout = awaitsBalance ? STARTUP_TIMEOUT.multipliedBy(2) : STARTUP_TIMEOUT.dividedBy(2);
-        if (!await(isServing, System.nanoTime() + timeout.toNanos())) {
-            LOG.warn("Some partitions are not serving yet; see headrace cluster status");
+        Duration patience = probe.isPresent() ? STARTUP_TIMEOUT : STARTUP_TIMEOUT.dividedBy(2);
+        for (int left = remaining.getAsInt(); left > 0; left = remaining.getAsInt()) {
+            int before = left;
+            if (!await(() -> remaining.getAsInt() < before, System.nanoTime() + patience.toNanos())) {
+                LOG.warn("Some partitions are not serving yet; see headrace cluster status");
+                return;
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.disk.DiskProbe;
+import io.headrace.persistence.ensemble.BookieReport;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.server.Await;
@@ -16,6 +17,7 @@ import io.headrace.server.Server;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.health.BookieHealth;
+import io.headrace.server.health.BookieHealthServer;
 import io.headrace.server.health.ClusterMonitor;
 import io.headrace.server.health.ClusterProblems;
 import io.headrace.server.health.HealthReporter;
@@ -25,9 +27,11 @@ import io.headrace.server.integrity.ScrubPositions;
 import io.headrace.server.membership.ClusterMembership;
 import io.headrace.server.membership.ClusterState;
 import io.headrace.server.membership.FormatUpgrader;
+import io.headrace.server.membership.FormationGate;
 import io.headrace.server.membership.HandoverTracker;
 import io.headrace.server.membership.NodeLoadSampler;
 import io.headrace.server.membership.NodeRelay;
+import io.headrace.server.membership.ServingProbe;
 import io.headrace.server.membership.WeightRoute;
 import io.headrace.server.monitor.NodeMetrics;
 import io.headrace.server.partition.NodePartitions;
@@ -43,9 +47,7 @@ import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterStorage;
-import io.headrace.server.storage.DataDirectory;
 import io.headrace.server.storage.LongTermStorage;
-import io.headrace.server.storage.NodeFile;
 import io.headrace.server.storage.ShutdownFlusher;
 import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
@@ -65,7 +67,6 @@ import io.headrace.verticles.net.TcpProbe;
 import io.headrace.verticles.wire.TransitPolicy;
 import io.headrace.verticles.wire.WireNode;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
-import io.headrace.verticles.zookeeper.SessionFile;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -73,8 +74,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,11 +94,12 @@ public final class ClusterNode {
     /** Maximum number of concurrent handovers per node. */
     private static final int MAX_CONCURRENT_HANDOVERS = 2;
 
-    private static final List<Setting<Integer>> PORTS =
+    static final List<Setting<Integer>> PORTS =
             List.of(Settings.CONTROLLER_PORT, Settings.STORE_PORT, Settings.HTTP_PORT, Settings.BUS_PORT);
 
     private final Settings settings;
     private final StartedComponents started;
+    private final Colocation process;
     private final ListenerConfig listenerConfig;
     private final int sessionMillis;
     private final String zooKeeper;
@@ -107,6 +109,7 @@ public final class ClusterNode {
 
     private final ClusterMembership membership;
     private final ClusterStorage storage;
+    private final ClusterConnection connection;
     private final ServerSecurity security;
     private final Listeners listeners;
     private final AdvertisedAddresses advertised;
@@ -114,19 +117,35 @@ public final class ClusterNode {
     /** Set when the listeners start. */
     private Optional<HeadraceClient> gatewayClient = Optional.empty();
 
-    private ClusterNode(Settings settings, StartedComponents started) {
+    /**
+     * What a node knows about its process.
+     *
+     * @param bookie reports the state of the bookie in the same process
+     * @param plannedBookies the number of bookies that a new cluster will have, or 0 if it is unknown
+     * @param awaitsBalance whether the start also waits until all partitions serve on their assigned nodes
+     */
+    record Colocation(Optional<Supplier<BookieReport>> bookie, int plannedBookies, boolean awaitsBalance) {}
+
+    private ClusterNode(Settings settings, StartedComponents started, Colocation process)
+            throws IOException, InterruptedException {
         this.settings = settings;
         this.started = started;
+        this.process = process;
         this.listenerConfig = ListenerConfig.of(settings);
         this.sessionMillis = (int) settings.get(Settings.SESSION_TIMEOUT).toMillis();
-        this.zooKeeper = settings.get(Settings.ZOOKEEPER)
-                .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.ZOOKEEPER.name()
-                        + " HOST:PORT,...; to run a single server, use headrace standalone"));
+        this.zooKeeper = settings.requireZooKeeper();
         this.certificate = ClusterSecurity.ofServer(settings);
         this.membership = new ClusterMembership(settings, zooKeeper, sessionMillis);
         this.storage = new ClusterStorage(settings, started, zooKeeper, sessionMillis, certificate);
-        this.security =
-                started.add("access control", ServerSecurity.ofNode(settings, certificate), ServerSecurity::close);
+        this.advertised = new AdvertisedAddresses(listenerConfig);
+        // Fail fast if a port is in use.
+        PreboundPorts.of(settings, PORTS).close();
+        this.connection =
+                ClusterConnection.open(settings, started, membership, storage, certificate, process.plannedBookies());
+        this.security = started.add(
+                "access control",
+                ServerSecurity.ofNode(settings, certificate, connection.accounts()),
+                ServerSecurity::close);
         PreboundPorts ports = PreboundPorts.none();
         this.listeners = new Listeners(
                 settings,
@@ -135,46 +154,35 @@ public final class ClusterNode {
                 ports,
                 security,
                 Listeners.createGatewayVertx(settings, started, ports));
-        this.advertised = new AdvertisedAddresses(listenerConfig);
     }
 
     /**
-     * Starts a node and blocks until it is ready.
+     * Starts a node without other roles, in the data directory itself, and blocks until it is ready.
      *
      * @throws StartException if startup fails; components that were already started are stopped
      */
     public static Server<ServerAddresses> start(Settings settings) {
-        return launch(settings, false);
+        return start(settings, new Colocation(Optional.empty(), 0, false));
     }
 
-    /** Like {@link #start(Settings)}, but also waits until the node has received its share of the partitions. */
-    public static Server<ServerAddresses> startBalanced(Settings settings) {
-        return launch(settings, true);
-    }
-
-    private static Server<ServerAddresses> launch(Settings settings, boolean awaitsBalance) {
+    static Server<ServerAddresses> start(Settings settings, Colocation process) {
         return Server.start(
-                started -> new ClusterNode(settings, started).compose(awaitsBalance),
+                started -> new ClusterNode(settings, started, process).compose(),
                 ClusterMembership.MAX_HANDOVER_EXTENSION.plus(settings.timing().flushTimeout()));
     }
 
-    private ServerAddresses compose(boolean awaitsBalance) throws IOException, InterruptedException {
-        // Fail fast if a port is in use.
-        PreboundPorts.of(settings, PORTS).close();
-        DataDirectory directory = started.add(
-                "data directory", DataDirectory.open(settings.get(Settings.DATA), NodeFile.NAME), DataDirectory::close);
-        Path data = directory.path();
-        Server.loadCompression(data);
-        SessionFile session = new SessionFile(data.resolve(ClusterMembership.SESSION_FILE), directory.lockIdentity());
-        ClusterMembership.Member self = membership.join(data, session, storage::verifyLabel);
+    private ServerAddresses compose() throws IOException, InterruptedException {
+        Path data = connection.data();
+        ClusterMembership.Member self = connection.self();
         PartitionCounts counts = new PartitionCounts(
                 self.facts().segmentsPartitions(), self.facts().streamsPartitions());
-
-        LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts());
-        BookKeeperLogStore logs = started.add("logs", storage.connectLogs(), BookKeeperLogStore::close);
+        LongTermStorage tier2 = connection.tier2();
+        BookKeeperLogStore logs = connection.logs();
         RocksCheckpointStore checkpoints = storage.openCheckpoints(data, tier2.claim());
         ZooKeeperRegistry registry = started.add(
-                "registry", ZooKeeperRegistry.start(zooKeeper, sessionMillis, session), ZooKeeperRegistry::close);
+                "registry",
+                ZooKeeperRegistry.start(zooKeeper, sessionMillis, connection.session()),
+                ZooKeeperRegistry::close);
 
         AllPartitions all = AllPartitions.of(self);
         startFormatUpgrader(self, registry, all);
@@ -204,8 +212,10 @@ public final class ClusterNode {
         all.state.setLivenessCheck(detector::awaitResponse);
         PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
         fenced.keeper = keeper::onFenced;
-        all.state.addListener(keeper);
-        all.state.addListener(startBalancer(vertx, self.node(), registry, partitions, host));
+        FormationGate formation = new FormationGate(
+                self.isFounder() ? settings.get(Settings.MEMBERS).size() : 0,
+                List.of(keeper, startBalancer(vertx, self.node(), registry, partitions, host)));
+        all.state.addListener(formation);
         registry.listen(all.state);
         DiskProbe disk = started.add("disk probe", DiskProbe.start(data), DiskProbe::close);
         NodeConditionMonitor condition =
@@ -232,13 +242,16 @@ public final class ClusterNode {
         });
         HealthReporter health = server.health();
         monitor.reportProblems(health::reportedProblems);
-        BookieHealth bookies =
-                new BookieHealth(logs, settings.get(Settings.BOOKIES).ensemble());
+        BookieHealth bookies = new BookieHealth(logs, connection.quorums().ensemble());
         health.addSource(bookies::problems);
         health.addSource(condition::problems);
         NodeMetrics metrics = server.metrics();
         metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);
+        process.bookie().ifPresent(bookie -> {
+            health.watchBookie(bookie);
+            metrics.metrics().add(to -> BookieHealthServer.addTo(to, bookie.get()));
+        });
         metrics.addCompression("log", logs.compression());
         metrics.addBus(buses.segments);
         metrics.addBus(buses.streams);
@@ -249,6 +262,7 @@ public final class ClusterNode {
                 .withHazelcast(applications.map(ApplicationBus::advertised));
 
         membership.announce(registry, nodeInfo);
+        vertx.setTimer(FormationGate.TIMEOUT.toMillis(), id -> formation.open());
         health.markStarted();
         started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, nodeInfo, k::shutdown, all.state));
         if (applications.isPresent()) {
@@ -261,7 +275,14 @@ public final class ClusterNode {
                 new ShutdownFlusher(host, tier2, settings.timing().flushTimeout()),
                 ShutdownFlusher::flush);
         started.add("readiness", health, HealthReporter::markStopping);
-        ClusterMembership.awaitServing(self.node(), all.state, partitions, host, awaitsBalance);
+        ClusterMembership.awaitServing(
+                self.node(),
+                all.state,
+                partitions.names(),
+                host,
+                self.isFounder() || process.awaitsBalance()
+                        ? Optional.of(new ServingProbe(all.segments, all.streams))
+                        : Optional.empty());
         LOG.info("Started node {} of cluster {}", nodeInfo.id(), self.facts().id());
         advertised.check(vertx);
         return server.addresses(nodeInfo.controller(), nodeInfo.store(), nodeInfo.http());
@@ -275,6 +296,7 @@ public final class ClusterNode {
                 FormatUpgrader::close);
         all.segments.setFeatureLevel(formats::level);
         all.streams.setFeatureLevel(formats::level);
+        connection.accounts().ifPresent(accounts -> accounts.setFeatureLevel(formats::level));
     }
 
     /** Starts the listeners and returns the node information to register. */

@@ -32,11 +32,8 @@ public record PartitionCounts(int segmentsPartitions, int streamsPartitions) {
 
     private static final PartitionCounts STANDALONE = new PartitionCounts(4, 1);
 
-    /** The defaults for a new cluster, which give each of 100 nodes at least two partitions. */
-    public static final PartitionCounts CLUSTER = new PartitionCounts(256, 16);
-
-    /** The defaults for a new cluster whose nodes all run on one machine. */
-    public static final PartitionCounts LOCAL_CLUSTER = new PartitionCounts(16, 1);
+    /** The defaults for a new cluster, which suit up to eight nodes. More partitions make smaller frames and slower failovers. */
+    public static final PartitionCounts CLUSTER = new PartitionCounts(24, 3);
 
     /** Returns the configured counts, using these counts as defaults. */
     public PartitionCounts overriddenBy(Settings settings) {

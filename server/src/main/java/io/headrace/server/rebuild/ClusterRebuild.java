@@ -10,6 +10,7 @@ import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.membership.ClusterMembership;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.server.security.ClusterSecurity;
+import io.headrace.server.settings.Quorums;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.ClusterLabel;
 import io.headrace.server.storage.ClusterStorage;
@@ -75,9 +76,10 @@ public final class ClusterRebuild extends Rebuild {
         ClusterMetadata facts = source.layout();
         String id = facts.id();
         ChunkStorage storage = source.storage();
-        String zooKeeper = settings.get(Settings.ZOOKEEPER)
-                .orElseThrow(() -> CommandException.badUsage("--zookeeper is required with --apply or --partition"));
-        LogOptions options = ClusterStorage.logOptions(settings, zooKeeper, ClusterSecurity.of(settings));
+        String zooKeeper = settings.zooKeeper()
+                .orElseThrow(() ->
+                        CommandException.badUsage("--members or --zookeeper is required with --apply or --partition"));
+        LogOptions connection = LogOptions.of(zooKeeper).withCertificate(ClusterSecurity.of(settings));
         ClusterAdmin admin =
                 started.add("ZooKeeper", ClusterAdmin.connect(zooKeeper, CONNECT_MILLIS), ClusterAdmin::close);
         admin.verifyBaseline();
@@ -86,6 +88,8 @@ public final class ClusterRebuild extends Rebuild {
             throw CommandException.failed(
                     "no bookie is registered in ZooKeeper at " + zooKeeper + ": start the bookies first");
         }
+        Quorums quorums = ClusterStorage.resolveQuorums(settings, admin, connection, 0);
+        LogOptions options = connection.withQuorums(quorums.ensemble(), quorums.write(), quorums.ack());
         BookKeeperLogStore logs = started.add("logs", BookKeeperLogStore.connect(options), BookKeeperLogStore::close);
         LogReplacer replacer = new LogReplacer(logs);
         ZooKeeperTokenIssuer issuer =
@@ -103,6 +107,7 @@ public final class ClusterRebuild extends Rebuild {
         }
         return new Target(issuer, logs, (plan, checkpoints) -> {
             requireStoppedNodes(admin);
+            admin.getOrCreateQuorums(quorums.toString());
             plan.commit(replacer::replace);
             // Must be last: nodes cannot start on a partially rebuilt cluster while its ID is missing from ZooKeeper.
             admin.replaceMetadata(facts);
@@ -144,8 +149,8 @@ public final class ClusterRebuild extends Rebuild {
     private static void requireStoppedNodes(ClusterAdmin admin) throws InterruptedException {
         Set<String> running = new TreeSet<>(admin.view().nodes().keySet());
         if (!running.isEmpty()) {
-            throw CommandException.failed(
-                    "nodes are running (" + String.join(", ", running) + "): stop all nodes first");
+            throw CommandException.failed("nodes are running (" + String.join(", ", running)
+                    + "): restart all machines with --roles zookeeper,bookie first");
         }
     }
 

@@ -7,10 +7,11 @@ import io.headrace.platform.DaemonThreads;
 import io.headrace.security.AccessControl;
 import io.headrace.security.AccessOptions;
 import io.headrace.security.AccessService;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
+import io.headrace.security.FileSecurityStore;
 import io.headrace.security.GeneratedCertificates;
-import io.headrace.security.Level;
 import io.headrace.security.SecretFiles;
+import io.headrace.security.SecurityStore;
 import io.headrace.server.StartException;
 import io.headrace.server.audit.AuditLog;
 import io.headrace.server.health.CertificateMonitor;
@@ -41,7 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerSecurity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSecurity.class);
-    private static final String ADMIN = "admin";
+    /** The name of the generated administrator. */
+    public static final String ADMIN = "admin";
+
     private static final String ADMIN_PASSWORD = "admin-password";
     static final String ACCOUNTS = "accounts";
     static final String SIGNING_KEYS = "signing-keys";
@@ -80,6 +83,7 @@ public final class ServerSecurity implements AutoCloseable {
     private ServerSecurity(
             Settings settings,
             Path directory,
+            SecurityStore store,
             @Nullable GeneratedCertificates certificates,
             Optional<ProcessCertificate> process)
             throws IOException {
@@ -95,9 +99,8 @@ public final class ServerSecurity implements AutoCloseable {
                 ? null
                 : AccessControl.open(
                         new AccessOptions(
-                                settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
+                                store,
                                 users,
-                                settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
                                 settings.get(Settings.TOKEN_TTL),
                                 settings.get(Settings.READER_PERMISSION),
                                 oidcProvider(settings)),
@@ -135,19 +138,21 @@ public final class ServerSecurity implements AutoCloseable {
         }
         try {
             Path directory = Files.createDirectories(data.resolve("security"));
+            FileSecurityStore store = filesIn(directory, settings);
             if (settings.get(Settings.SECURITY).hasAccounts()) {
-                createAdministrator(settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)), directory);
+                createAdministrator(store.accounts(), directory);
             }
             if (!settings.get(Settings.SECURITY).hasTls()) {
-                return new ServerSecurity(settings, directory, null, Optional.empty());
+                return new ServerSecurity(settings, directory, store, null, Optional.empty());
             }
             if (settings.get(Settings.TLS_CERTIFICATE).isPresent()) {
-                return new ServerSecurity(settings, directory, configuredCertificates(settings), Optional.empty());
+                return new ServerSecurity(
+                        settings, directory, store, configuredCertificates(settings), Optional.empty());
             }
             CertificateRenewer renewer = new CertificateRenewer(
                     directory, hostNames(listenerConfig), settings.timing().clock());
             ServerSecurity security =
-                    new ServerSecurity(settings, directory, renewer.loadOrGenerate(), Optional.empty());
+                    new ServerSecurity(settings, directory, store, renewer.loadOrGenerate(), Optional.empty());
             // On the reloader's thread, so that it never sees the new key with the old certificate.
             var unused = Objects.requireNonNull(security.reloader)
                     .scheduleWithFixedDelay(renewer::renewIfDue, 1, 1, TimeUnit.SECONDS);
@@ -157,35 +162,44 @@ public final class ServerSecurity implements AutoCloseable {
         }
     }
 
+    /** Returns the configured files, with defaults in a directory. */
+    private static FileSecurityStore filesIn(Path directory, Settings settings) {
+        Path accounts = settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS));
+        return new FileSecurityStore(
+                accounts,
+                settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)),
+                settings.get(Settings.QUOTAS)
+                        .orElse(FileSecurityStore.beside(accounts).quotas()));
+    }
+
+    /** Returns the files from which a new cluster imports its accounts, signing keys and quotas. */
+    public static FileSecurityStore seedFiles(Settings settings, ProcessCertificate certificate) {
+        return filesIn(certificate.file().resolveSibling(""), settings);
+    }
+
     /**
-     * Loads the security files of a cluster node. Nothing is generated, because nodes must share accounts and keys to
-     * accept each other's tokens.
+     * Loads the security configuration of a cluster node. Nothing is generated.
      *
      * @param certificate the node's certificate; empty if security is off
+     * @param shared the cluster's accounts; if empty, the {@link #seedFiles} are used
      * @throws StartException if a file is missing or corrupt
      */
-    public static ServerSecurity ofNode(Settings settings, Optional<ProcessCertificate> certificate) {
+    public static ServerSecurity ofNode(
+            Settings settings, Optional<ProcessCertificate> certificate, Optional<? extends SecurityStore> shared) {
         if (certificate.isEmpty()) {
             return NONE;
         }
         ProcessCertificate process = certificate.get();
         Path directory = process.file().resolveSibling("");
-        for (Path shared : List.of(
-                settings.get(Settings.ACCOUNTS).orElse(directory.resolve(ACCOUNTS)),
-                settings.get(Settings.SIGNING_KEYS).orElse(directory.resolve(SIGNING_KEYS)))) {
-            if (settings.get(Settings.SECURITY).hasAccounts() && !Files.exists(shared)) {
-                throw new StartException(
-                        shared + " does not exist: copy it from the directory created by headrace cluster certificate;"
-                                + " all nodes must use the same file");
-            }
-        }
+        SecurityStore store = shared.isPresent() ? shared.get() : seedFiles(settings, process);
         try {
             if (!settings.get(Settings.SECURITY).hasTls()) {
-                return new ServerSecurity(settings, directory, null, certificate);
+                return new ServerSecurity(settings, directory, store, null, certificate);
             }
             return new ServerSecurity(
                     settings,
                     directory,
+                    store,
                     settings.get(Settings.TLS_CERTIFICATE).isPresent()
                             ? configuredCertificates(settings)
                             : new GeneratedCertificates(process.caFile(), process.file(), process.file()),
@@ -231,11 +245,9 @@ public final class ServerSecurity implements AutoCloseable {
             return;
         }
         Path passwordFile = directory.resolve(ADMIN_PASSWORD);
-        String password = AccountFile.randomPassword();
+        String password = AccountEditor.randomPassword();
         SecretFiles.replace(passwordFile, (password + "\n").getBytes(StandardCharsets.UTF_8));
-        AccountFile file = new AccountFile(accounts);
-        file.addWithRandomPassword(ADMIN, password);
-        file.grant(ADMIN, "prn::*", Level.READ_UPDATE);
+        new AccountEditor(accounts).resetAdministrator(ADMIN, password);
         LOG.info("Created administrator account {}; the password is in {}", ADMIN, passwordFile);
     }
 

@@ -4,6 +4,7 @@ package io.headrace.server.storage;
 import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.QuorumDetector;
 import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
@@ -68,9 +69,32 @@ public final class ClusterStorage {
         this.zooKeeper = zooKeeper;
         this.sessionMillis = sessionMillis;
         this.certificate = certificate;
-        this.tier = LongTermStorage.configuredAddress(settings)
+        this.tier = requireAddress(settings);
+    }
+
+    /**
+     * Returns the address of long-term storage.
+     *
+     * @throws StartException if none is configured
+     */
+    public static URI requireAddress(Settings settings) {
+        return LongTermStorage.configuredAddress(settings)
                 .orElseThrow(() -> new StartException("a cluster node requires --" + Settings.TIER2.name()
                         + ", the long-term storage shared by all nodes"));
+    }
+
+    /**
+     * Returns the ID of the cluster that has used long-term storage, without writing to it.
+     *
+     * @throws StartException if the storage cannot be read
+     */
+    public static Optional<String> readClusterId(Settings settings) {
+        URI address = requireAddress(settings);
+        try {
+            return ClusterLabel.readId(address, StorageOptions.DEFAULTS);
+        } catch (StorageException e) {
+            throw new StartException("cannot read the long-term storage " + address + ": " + e.getMessage(), e);
+        }
     }
 
     /**
@@ -79,11 +103,7 @@ public final class ClusterStorage {
      * @throws StartException if it belongs to another cluster, or cannot be read
      */
     public void verifyLabel(String cluster) {
-        try {
-            ClusterLabel.verify(cluster, ClusterLabel.readId(tier, StorageOptions.DEFAULTS));
-        } catch (StorageException e) {
-            throw new StartException("cannot read the long-term storage " + tier + ": " + e.getMessage(), e);
-        }
+        ClusterLabel.verify(cluster, readClusterId(settings));
     }
 
     /**
@@ -118,12 +138,12 @@ public final class ClusterStorage {
      * Connects to the log store. Waits for the bookies, which may start later than this node when the whole cluster
      * starts.
      */
-    public BookKeeperLogStore connectLogs() throws InterruptedException {
+    public BookKeeperLogStore connectLogs(Quorums quorums) throws InterruptedException {
         long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
         boolean logged = false;
         while (true) {
             try {
-                return connectAndVerifyLogs();
+                return connectAndVerifyLogs(quorums);
             } catch (LogException e) {
                 if (System.nanoTime() > deadline) {
                     throw new StartException(
@@ -145,13 +165,16 @@ public final class ClusterStorage {
      * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
      * partitions that it cannot open.
      */
-    private BookKeeperLogStore connectAndVerifyLogs() throws InterruptedException {
+    private BookKeeperLogStore connectAndVerifyLogs(Quorums quorums) throws InterruptedException {
         BookKeeperLogStore logs = BookKeeperLogStore.connect(
-                logOptions(), CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD));
+                logOptions().withQuorums(quorums.ensemble(), quorums.write(), quorums.ack()),
+                CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD));
         try {
             logs.verifyWritable();
             logs.monitorBookies();
-            settings.get(Settings.ZONE).of(ListenerConfig.of(settings).advertised()).ifPresent(logs::preferZone);
+            settings.get(Settings.ZONE)
+                    .of(ListenerConfig.of(settings).advertised())
+                    .ifPresent(logs::preferZone);
             return logs;
         } catch (LogException | InterruptedException e) {
             logs.close();
@@ -164,16 +187,42 @@ public final class ClusterStorage {
         return LongTermStorage.resolve(longTermStorage, "checkpoints");
     }
 
-    /** Returns the log options for a cluster, with the default session timeout. */
-    public static LogOptions logOptions(Settings settings, String zooKeeper, Optional<ProcessCertificate> certificate) {
-        Quorums bookies = settings.get(Settings.BOOKIES);
-        return LogOptions.of(zooKeeper)
-                .withQuorums(bookies.ensemble(), bookies.write(), bookies.ack())
-                .withCertificate(certificate);
+    /**
+     * Returns the configured quorums, or else the cluster's. The first caller chooses and stores those, so that they
+     * never fall with the number of running bookies.
+     *
+     * @param connection the address and certificate for ZooKeeper
+     * @param plannedBookies the number of bookies to assume while fewer are running
+     */
+    public static Quorums resolveQuorums(
+            Settings settings, ClusterAdmin admin, LogOptions connection, int plannedBookies)
+            throws InterruptedException {
+        // Read before the quorums, which another node of a new cluster stores before it creates a log.
+        boolean hasLogs = admin.hasLogs();
+        Optional<Quorums> known = settings.get(Settings.BOOKIES);
+        if (known.isEmpty()) {
+            known = admin.quorums().map(Quorums::parse);
+        }
+        if (known.isPresent()) {
+            return known.get();
+        }
+        Quorums proposed = hasLogs
+                ? QuorumDetector.find(connection)
+                        .map(used -> new Quorums(used.ensembleSize(), used.writeQuorum(), used.ackQuorum()))
+                        .orElseThrow(() -> new StartException("cannot find the quorums of the existing logs: set --"
+                                + Settings.BOOKIES.name() + " to the value that the nodes have used"))
+                : Quorums.forBookies(Math.max(plannedBookies, admin.bookies().size()));
+        return Quorums.parse(admin.getOrCreateQuorums(proposed.toString()));
+    }
+
+    /** Like {@link #resolveQuorums(Settings, ClusterAdmin, LogOptions, int)}, for this node. */
+    public Quorums resolveQuorums(ClusterAdmin admin, int plannedBookies) throws InterruptedException {
+        return resolveQuorums(settings, admin, logOptions(), plannedBookies);
     }
 
     private LogOptions logOptions() {
-        return logOptions(settings, zooKeeper, certificate)
+        return LogOptions.of(zooKeeper)
+                .withCertificate(certificate)
                 // Losing this session is harmless, and a short timeout limits how long logs wait for an unresponsive
                 // server.
                 .withSessionTimeout(sessionMillis);

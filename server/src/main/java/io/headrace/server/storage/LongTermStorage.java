@@ -224,6 +224,11 @@ public final class LongTermStorage implements AutoCloseable {
         return new ClusterLabel(storage);
     }
 
+    /** Returns the storage for small chunks of other components. It rejects writes without a valid claim. */
+    public ChunkStorage chunks() {
+        return storage;
+    }
+
     /** Returns the value of {@code --tier2} if it is set. Only such a storage is expected to outlive a data directory. */
     public static Optional<URI> configuredAddress(Settings settings) {
         return settings.get(Settings.TIER2);

@@ -45,9 +45,8 @@ public record NodeFile(String cluster, String node) {
         NodeFile found = new NodeFile(properties.getProperty("cluster", ""), properties.getProperty("node", ""));
         if (!found.cluster.equals(cluster)) {
             throw new StartException("the data directory " + directory + " belongs to cluster " + found.cluster
-                    + ", but ZooKeeper at " + settings.get(Settings.ZOOKEEPER).orElse("") + " has cluster " + cluster
-                    + ": correct --" + Settings.ZOOKEEPER.name()
-                    + ", or use another directory. If ZooKeeper has lost its data, or a rebuild was"
+                    + ", but ZooKeeper at " + settings.zooKeeper().orElse("") + " has cluster " + cluster
+                    + ": correct --members or --zookeeper, or use another directory. If ZooKeeper has lost its data, or a rebuild was"
                     + " interrupted, see headrace cluster rebuild --help");
         }
         if (!configured.orElse(found.node).equals(found.node)) {

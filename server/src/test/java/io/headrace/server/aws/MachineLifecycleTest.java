@@ -94,18 +94,22 @@ final class MachineLifecycleTest {
 
     @Test
     void startsNodesOnlyAfterFirstMachineHasRebuilt() throws Exception {
-        MachineLifecycle second = launch("two", "AcceptDataLoss=yes");
+        InstanceLayout layout = FakeAccount.launch(directory, "AcceptDataLoss=yes");
+        MachineLifecycle second =
+                new MachineLifecycle(FakeAccount.machine("two"), layout, account, settings -> account, account.out);
         assertThatThrownBy(second::start).hasMessageContaining("waiting for machine one");
-        assertThat(account.commands)
-                .contains("systemctl start headrace-bookie.service")
-                .doesNotContain(START_NODE);
+        Path unit = layout.root().resolve("etc/systemd/system/headrace-server.service");
+        assertThat(unit).content().contains("--roles zookeeper,bookie");
 
         started("one", "AcceptDataLoss=yes");
         account.isInitialized = true;
         second.start();
 
         assertThat(account.commandsWith("--apply")).hasSize(1);
-        assertThat(account.commandsWith(START_NODE)).hasSize(2);
+        assertThat(unit).content().doesNotContain("--roles");
+        assertThat(account.commands)
+                .containsSubsequence("systemctl stop headrace-server.service", START_NODE)
+                .endsWith(START_NODE);
     }
 
     @ParameterizedTest
@@ -113,7 +117,7 @@ final class MachineLifecycleTest {
     void renamesZooKeeperServerOnlyOnItsOwnRestoredVolume(String name, String snapshots, boolean keepsAddress)
             throws Exception {
         InstanceLayout layout = FakeAccount.launch(directory, "Snapshots=" + snapshots);
-        Path member = layout.dataDirectory("zookeeper").resolve("member");
+        Path member = layout.volume().resolve("zookeeper/member");
         InstanceLayout.write(member, "server 2=two.old.internal:2888:3888\n");
 
         new MachineLifecycle(FakeAccount.machine(name), layout, account, settings -> account, account.out).start();
@@ -177,7 +181,7 @@ final class MachineLifecycleTest {
     }
 
     @Test
-    void stopsInOrderOnlyWhenSafeAndNoOtherMachineIsStopping() throws Exception {
+    void stopsOnlyWhenSafeAndNoOtherMachineIsStopping() throws Exception {
         MachineLifecycle machine = started("one");
         account.statuses.put("Streams", "UPDATE_ROLLBACK_IN_PROGRESS");
         account.obstacles = List.of("no quorum");
@@ -189,13 +193,7 @@ final class MachineLifecycleTest {
 
         account.isLocked = false;
         machine.stop();
-        assertThat(account.commands)
-                .endsWith(
-                        "lock",
-                        "systemctl stop headrace-server.service",
-                        "systemctl stop headrace-bookie.service",
-                        "systemctl stop headrace-zookeeper.service",
-                        "unlock");
+        assertThat(account.commands).endsWith("lock", "systemctl stop headrace-server.service", "unlock");
     }
 
     @ParameterizedTest
@@ -208,7 +206,7 @@ final class MachineLifecycleTest {
 
         machine.stop();
 
-        assertThat(account.commandsWith("systemctl stop")).hasSize(3);
+        assertThat(account.commandsWith("systemctl stop")).hasSize(1);
     }
 
     @Test
@@ -223,7 +221,7 @@ final class MachineLifecycleTest {
         account.bookies = List.of();
         machine.stop();
         assertThat(account.commandsWith("cluster recover")).hasSize(1);
-        assertThat(account.commandsWith("zookeeper")).isEmpty();
+        assertThat(machine.settings().get(Settings.MEMBER_ID)).contains(0);
     }
 
     private MachineLifecycle launch(String name, String... parameters) throws Exception {

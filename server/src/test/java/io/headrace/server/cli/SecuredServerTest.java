@@ -4,7 +4,7 @@ package io.headrace.server.cli;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
 import io.headrace.server.DirectoryTrees;
@@ -181,7 +181,7 @@ final class SecuredServerTest {
         eventually(() -> createOverHttp("shop") == 409);
         Path wrong = Files.writeString(directory.resolve("wrong"), WRONG_PASSWORD);
         assertThat(runAs("admin", wrong, "scope", "list").exitCode()).isEqualTo(1);
-        AccountFile accounts = new AccountFile(directory.resolve("data/security/accounts"), 1);
+        AccountEditor accounts = new AccountEditor(directory.resolve("data/security/accounts"), 1);
         accounts.add("guest", WRONG_PASSWORD);
         accounts.grant("guest", "prn::/scope:plant/stream:raw", Level.READ);
         eventually(() -> runAs("guest", wrong, "read", "plant/raw").exitCode() == 0);

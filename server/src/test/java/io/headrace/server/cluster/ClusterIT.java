@@ -34,7 +34,7 @@ final class ClusterIT {
     private static final Path REPORT = Path.of(property("report", "target/faults.md"));
 
     /** Matches the status line of a live node that owns no partitions. */
-    private static final Pattern DRAINED = Pattern.compile("(?m)^node-0 +\\S+ +drain +\\S+ *$");
+    private static final Pattern DRAINED = Pattern.compile("(?m)^node-0 +drain +\\S+ *$");
 
     /** Keeps the process logs if a test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -44,8 +44,7 @@ final class ClusterIT {
     @Tag("scaled")
     void survivesProcessAndNetworkFaults() throws Exception {
         int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 40;
-        ClusterSpec spec =
-                ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).with("session-timeout", "4s");
+        ClusterSpec spec = ClusterSpec.defaults().with("session-timeout", "4s");
         try (TestCluster cluster = TestCluster.start(
                         temporary, TestClusterNetwork.proxied(), ClusterSetup.of(spec, SharedStorage.Type.FILES));
                 HeadraceClient writeClient = cluster.connect();
@@ -58,9 +57,7 @@ final class ClusterIT {
             run.inject(Fault.NODE_WITHOUT_BOOKIES, TestMember.node(2));
             run.inject(Fault.NODE_WITHOUT_HAZELCAST, TestMember.node(1));
             run.inject(Fault.KILLED_NODE, TestMember.node(0));
-            run.inject(Fault.KILLED_ZOOKEEPER, TestMember.zooKeeper(2));
             run.inject(Fault.STOPPED_NODE, TestMember.node(1));
-            run.inject(Fault.KILLED_BOOKIE, TestMember.bookie(0));
             run.inject(Fault.EVICTED_NODE, TestMember.node(1));
             run.inject(Fault.ISOLATED_NODE, TestMember.node(2));
             run.inject(Fault.NODE_WITHOUT_ZOOKEEPER, TestMember.node(0));
@@ -76,18 +73,17 @@ final class ClusterIT {
             }
             traffic.awaitProgress();
             assertThat(cluster.startExpectingFailure("--segments-partitions", "7"))
-                    .contains("segments-partitions is 4 in this cluster");
+                    .contains("segments-partitions is 24 in this cluster");
             traffic.check();
         }
     }
 
     @Test
-    void keepsAcknowledgedEventsThroughStorageFaultsOnHdfs() throws Exception {
-        FaultPlan plan =
-                FaultPlan.parse("corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode");
-        ClusterSpec spec =
-                ClusterSpec.defaults().withQuorums("2/2/2").withPartitions(4, 1).withoutHazelcast();
-        try (TestCluster cluster = start(plan, spec, SharedStorage.Type.HDFS_EC);
+    void keepsAcknowledgedEventsThroughStorageFaultsOnHdfsWithSeparateRoles() throws Exception {
+        FaultPlan plan = FaultPlan.parse(
+                "corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode,killed-bookie+killed-zookeeper");
+        ClusterSpec spec = ClusterSpec.defaults().withPartitions(4, 1).withoutHazelcast();
+        try (TestCluster cluster = start(plan, spec, SharedStorage.Type.HDFS_EC, true);
                 FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
             campaign.run(plan, new Random(1), Duration.ofHours(1));
         }
@@ -95,26 +91,30 @@ final class ClusterIT {
 
     @Test
     @Tag("soak")
-    void growsFromThreeToSixNodesAndShrinksUnderLoad() throws Exception {
+    void growsFromThreeToFiveMachinesAndShrinksUnderLoad() throws Exception {
         try (TestCluster cluster = TestCluster.start(
-                        temporary,
-                        TestClusterNetwork.direct(),
-                        ClusterSetup.growing(ClusterSpec.defaults().withQuorums("2/2/2")),
-                        3);
+                        temporary, TestClusterNetwork.direct(), ClusterSetup.growing(ClusterSpec.defaults()), 3);
                 HeadraceClient client = cluster.connect();
                 ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), 4)) {
             traffic.start();
-            for (int node = 3; node < 6; node++) {
+            for (int node = 3; node < 5; node++) {
                 traffic.awaitProgress();
                 cluster.start(TestMember.node(node));
                 cluster.awaitBalanced(node + 1);
             }
-            assertThat(cluster.command("status")).contains("6 nodes", "272 of 272 partitions", "node-5 joined");
-            cluster.process(TestMember.node(0)).kill();
-            cluster.awaitBalanced(5);
-            traffic.awaitProgress();
-            cluster.process(TestMember.node(4)).signal("TERM");
+            assertThat(cluster.command("status")).contains("5 nodes", "27 of 27 partitions", "node-4 joined");
+            cluster.process(TestMember.node(4)).kill();
             cluster.awaitBalanced(4);
+            traffic.awaitProgress();
+            cluster.awaitReplication(report ->
+                    report.underReplicated().isEmpty() && report.missing().isEmpty());
+            cluster.process(TestMember.node(3)).signal("TERM");
+            cluster.awaitBalanced(3);
+            cluster.awaitReplication(
+                    report -> report.writable().size() == 3 && report.missing().isEmpty());
+            // Any one of the remaining machines may fail again.
+            cluster.process(TestMember.node(0)).kill();
+            cluster.awaitBalanced(2);
             traffic.awaitProgress();
             traffic.check();
         }
@@ -131,24 +131,26 @@ final class ClusterIT {
                 SharedStorage.Type.valueOf(storageName.toUpperCase(Locale.ROOT).replace('-', '_'));
         System.out.println("Fault seed: " + seed);
         Random random = new Random(seed);
-        FaultPlan plan = plan(random, storage);
+        boolean separatesRoles = property("roles", "combined").equals("separate") || !quorums.equals("2/2/2");
+        FaultPlan plan = plan(random, storage, separatesRoles);
         Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
         ClusterSpec spec = ClusterSpec.defaults()
-                .withPartitions(4, 1)
                 .withQuorums(quorums)
                 .with("cluster-manager", property("cluster-manager", "hazelcast"))
                 .with("session-timeout", property("session-timeout", "5s"));
-        try (TestCluster cluster = start(plan, spec, storage);
+        try (TestCluster cluster = start(plan, spec, storage, separatesRoles);
                 FaultCampaign campaign = new FaultCampaign(cluster, property("pravega", ""), ClusterIT::report)) {
             campaign.run(plan, random, Duration.ofMinutes(Integer.getInteger(PROPERTIES + "limit", 24 * 60)));
-            campaign.exceedReplicationFactor();
+            if (separatesRoles) {
+                campaign.exceedReplicationFactor();
+            }
         } catch (Exception | AssertionError e) {
             report("\nFailed: " + e + "\n\nLogs: " + temporary);
             throw e;
         }
     }
 
-    private static FaultPlan plan(Random random, SharedStorage.Type storage) {
+    private static FaultPlan plan(Random random, SharedStorage.Type storage, boolean separatesRoles) {
         String rounds = property("plan", "");
         if (!rounds.isEmpty()) {
             return FaultPlan.parse(rounds);
@@ -156,17 +158,20 @@ final class ClusterIT {
         return FaultPlan.random(
                 random,
                 Integer.getInteger(PROPERTIES + "count", 100),
+                separatesRoles,
                 fault -> fault.name().matches(property("only", ".*"))
+                        && (separatesRoles || !fault.name().endsWith(DiskFaults.BEFORE_FAILOVER))
                         && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
     }
 
-    private TestCluster start(FaultPlan plan, ClusterSpec spec, SharedStorage.Type storage) throws Exception {
+    private TestCluster start(FaultPlan plan, ClusterSpec spec, SharedStorage.Type storage, boolean separatesRoles)
+            throws Exception {
         ClusterSetup setup = new ClusterSetup(
                 TestMember.COUNT_PER_KIND,
-                spec.with("tier2-delay", "5s"),
+                spec.with("tier2-delay", "5s").with("bookie-timeout", property("bookie-timeout", "6s")),
                 storage,
+                separatesRoles,
                 plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
-                List.of("--bookie-timeout", property("bookie-timeout", "6s")),
                 "");
         return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup);
     }

@@ -19,8 +19,7 @@ import java.util.stream.Collectors;
  */
 final class ClusterLatencyBenchmark {
     /** The number of event loops follows the machine, as in production. */
-    private static final ClusterSpec SPEC =
-            ClusterSpec.defaults().withQuorums("2/2/2").with("event-loops", "");
+    private static final ClusterSpec SPEC = ClusterSpec.defaults().with("event-loops", "");
 
     private static final int ROUNDS = 3;
     private static final int EVENT_BYTES = 100;

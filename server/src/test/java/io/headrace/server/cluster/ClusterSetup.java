@@ -10,35 +10,46 @@ import java.util.stream.Stream;
  * The configuration of a {@link TestCluster}.
  *
  * @param nodes the number of nodes, including those that start later
- * @param spec the settings of the nodes
+ * @param spec the settings of all processes
+ * @param separatesRoles whether each ZooKeeper server, bookie and node has its own process
  * @param smallDisks whether each process gets a file system that can be filled, which requires root
- * @param bookieOptions additional options for {@code headrace bookie}
  * @param javaOptions additional JVM options for all processes
  */
 record ClusterSetup(
         int nodes,
         ClusterSpec spec,
         SharedStorage.Type storage,
+        boolean separatesRoles,
         boolean smallDisks,
-        List<String> bookieOptions,
         String javaOptions) {
-    /** Returns a cluster of three nodes. */
+
+    /** Returns a cluster of three machines. */
     static ClusterSetup of(ClusterSpec spec, SharedStorage.Type storage) {
-        return new ClusterSetup(TestMember.COUNT_PER_KIND, spec, storage, false, List.of(), "");
+        return new ClusterSetup(TestMember.COUNT_PER_KIND, spec, storage, false, false, "");
     }
 
-    /** Returns a cluster of up to six nodes. */
+    /** Returns a cluster of up to six machines. */
     static ClusterSetup growing(ClusterSpec spec) {
-        return new ClusterSetup(TestMember.MAX_NODES, spec, SharedStorage.Type.FILES, false, List.of(), "");
+        return new ClusterSetup(TestMember.MAX_NODES, spec, SharedStorage.Type.FILES, false, false, "");
     }
 
-    /** Returns all processes, including one spare bookie so that writes continue while a bookie is down. */
+    /** Returns all servers, including at least one spare bookie so that writes continue while a bookie is down. */
     List<TestMember> members() {
         return Stream.of(
                         TestMember.all(TestMember.Kind.ZOOKEEPER),
-                        IntStream.rangeClosed(0, spec.ensembleSize()).mapToObj(TestMember::bookie),
+                        IntStream.range(0, separatesRoles ? spec.ensembleSize() + 1 : nodes)
+                                .mapToObj(TestMember::bookie),
                         IntStream.range(0, nodes).mapToObj(TestMember::node))
                 .flatMap(members -> members)
                 .toList();
+    }
+
+    /** Returns the process in which a server runs. A shared process is named after its node. */
+    TestMember processOf(TestMember member) {
+        return separatesRoles ? member : TestMember.node(member.number());
+    }
+
+    List<TestMember> processes() {
+        return members().stream().map(this::processOf).distinct().toList();
     }
 }

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the configuration that users get: 272 partitions, 3/3/2 and Hazelcast, on HDFS. */
+/** Runs the configuration that users get: three processes, 27 partitions, 2/2/2 and Hazelcast, on HDFS. */
 @Tag("long")
 @Tag("exclusive")
 final class DefaultClusterIT {
-    private static final int PARTITIONS = 272;
+    private static final int PARTITIONS = 27;
     private static final int SLOWDOWN = 80;
     private static final StreamName TIERED = new StreamName("large", "events");
 
@@ -46,7 +46,7 @@ final class DefaultClusterIT {
 
             ClusterSpec spec =
                     ClusterSpec.defaults().with("tier2", hdfs.address().toString());
-            try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
+            try (ProcessCluster cluster = ProcessCluster.start(spec, directory, directory);
                     HeadraceClient client = HeadraceClient.connect(
                             ClientOptions.of(controllers(cluster)).withDeadline(Duration.ofMinutes(5)));
                     ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), SLOWDOWN)) {
@@ -54,6 +54,14 @@ final class DefaultClusterIT {
                         .map(node -> URI.create("http://" + node.awaitReady().http()))
                         .toList();
                 HealthProbe health = new HealthProbe(nodes);
+                for (URI node : nodes) {
+                    assertThat(countServing(health, node))
+                            .as("partitions of %s at READY", node)
+                            .isEqualTo(PARTITIONS / 3);
+                }
+                assertThat(cluster.nodes().stream().flatMap(node -> node.errorLines().stream()))
+                        .filteredOn(line -> line.contains("Opening partition"))
+                        .hasSize(PARTITIONS);
                 List<String> tiered = writeLargeEvents(client);
                 health.awaitHazelcast(true);
                 eventually("HDFS holds chunks", () -> !hdfs.list("segments-*/*").isEmpty());
@@ -61,11 +69,11 @@ final class DefaultClusterIT {
                 traffic.start();
                 traffic.awaitProgress();
 
-                int victim = countServing(health, nodes.get(0)) >= PARTITIONS / 2 ? 0 : 1;
-                URI survivor = nodes.get(1 - victim);
-                cluster.nodes().get(victim).kill();
-                eventually("the survivor serves all partitions", () -> countServing(health, survivor) == PARTITIONS);
-
+                URI survivor = nodes.get(0);
+                cluster.nodes().get(2).kill();
+                eventually(
+                        "the survivors serve all partitions",
+                        () -> countServing(health, survivor) + countServing(health, nodes.get(1)) == PARTITIONS);
                 traffic.awaitProgress();
                 traffic.check();
                 long storageReads = health.countStorageReads(survivor);

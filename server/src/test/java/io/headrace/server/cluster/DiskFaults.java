@@ -23,6 +23,9 @@ final class DiskFaults {
     /** Prefix of the faults that mount file systems, which requires root. */
     static final String FULL = "full-";
 
+    /** Suffix of the faults that suspend all nodes but not ZooKeeper, which requires separate roles. */
+    static final String BEFORE_FAILOVER = "-before-failover";
+
     /** Headroom for data that a process writes while its disk is being shrunk. */
     private static final int SLACK_MIB = 20;
 
@@ -68,7 +71,7 @@ final class DiskFaults {
 
     /** The nodes get no chance to replace the bookie, so they recover their open ledgers from the damaged disk. */
     private static FaultType beforeFailover(String name, DiskChange change) {
-        return new FaultType(name + "-before-failover", Layer.CLUSTER, context -> {
+        return new FaultType(name + BEFORE_FAILOVER, Layer.CLUSTER, context -> {
             TestCluster cluster = context.cluster();
             TestMember bookie = context.victim(TestMember.Kind.BOOKIE);
             TestMember node = context.victim(TestMember.Kind.NODE);
@@ -176,7 +179,9 @@ final class DiskFaults {
                     disk.resize(TestCluster.DISK_MIB);
                     ServerProcess process = cluster.process(victim);
                     // BookKeeper and ZooKeeper exit, after an unknown delay, if they fail to write their journals.
-                    switch (victim.kind()) {
+                    switch (cluster.processOf(victim).equals(cluster.processOf(TestMember.zooKeeper(victim.number())))
+                            ? TestMember.Kind.ZOOKEEPER
+                            : victim.kind()) {
                         case NODE ->
                             assertThat(process.isAlive())
                                     .as("%s is running", victim)

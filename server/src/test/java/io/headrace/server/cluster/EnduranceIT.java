@@ -35,19 +35,13 @@ final class EnduranceIT {
     /** The cache is small, so that it fills early. */
     private static final ClusterSetup SETUP = new ClusterSetup(
             TestMember.COUNT_PER_KIND,
-            ClusterSpec.defaults()
-                    .withQuorums("2/2/2")
-                    .withPartitions(4, 1)
-                    .with("cache-mib", "16")
-                    .with("tier2-delay", "5s"),
+            ClusterSpec.defaults().withPartitions(4, 1).with("cache-mib", "16").with("tier2-delay", "5s"),
             SharedStorage.Type.FILES,
             false,
-            List.of(),
+            false,
             ProcessUsage.JAVA_OPTION);
 
-    private static final List<TestMember> MEASURED = SETUP.members().stream()
-            .filter(member -> member.kind() != TestMember.Kind.ZOOKEEPER)
-            .toList();
+    private static final List<TestMember> MEASURED = SETUP.processes();
 
     private final UsageHistory history = new UsageHistory();
 

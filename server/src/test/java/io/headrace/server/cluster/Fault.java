@@ -96,14 +96,14 @@ enum Fault {
     NODE_WITHOUT_ZOOKEEPER(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) throws Exception {
-            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.ZOOKEEPER);
+            cluster.network().cut(link -> link.involves(victim) && link.type.isZooKeeper());
             cluster.awaitDeregistered(victim);
         }
     },
     NODE_DEAF_TO_ZOOKEEPER(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) throws Exception {
-            cluster.network().blockInbound(victim, link -> link.type == TrafficType.ZOOKEEPER);
+            cluster.network().blockInbound(victim, link -> link.type.isZooKeeper());
             cluster.awaitDeregistered(victim);
         }
     },
@@ -134,14 +134,16 @@ enum Fault {
     NODE_WITHOUT_A_BOOKIE(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) {
-            cluster.network().cut(link -> link.involves(victim) && link.involves(TestMember.bookie(victim.number())));
+            TestMember bookie = cluster.processOf(TestMember.bookie((victim.number() + 1) % TestMember.COUNT_PER_KIND));
+            cluster.network()
+                    .cut(link -> link.from.equals(victim) && link.to.equals(bookie) && link.type == TrafficType.BOOKIE);
         }
     },
     /** The node keeps its session, so it must give up its partitions by itself. */
     NODE_WITHOUT_BOOKIES(TestMember.Kind.NODE) {
         @Override
         void inject(TestCluster cluster, TestMember victim) throws Exception {
-            cluster.network().cut(link -> link.involves(victim) && link.type == TrafficType.BOOKIE);
+            cluster.network().cut(link -> link.from.equals(victim) && link.type == TrafficType.BOOKIE);
             cluster.health().awaitProblem("bookies_unreachable");
         }
     },
@@ -169,7 +171,7 @@ enum Fault {
     /** Exceeds the event bus timeout for unresponsive nodes. */
     private static final long BUS_OUTAGE_NANOS = 13_000_000_000L;
 
-    /** The kind of process that the fault affects. */
+    /** The kind of server whose process the fault affects. */
     final TestMember.Kind kind;
 
     Fault(TestMember.Kind kind) {

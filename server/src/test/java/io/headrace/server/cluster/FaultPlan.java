@@ -41,7 +41,7 @@ record FaultPlan(List<List<FaultType>> rounds) {
     }
 
     /** Draws {@code count} faults. No type is repeated before all selected types have been drawn. */
-    static FaultPlan random(Random random, int count, Predicate<FaultType> selected) {
+    static FaultPlan random(Random random, int count, boolean separatesRoles, Predicate<FaultType> selected) {
         List<List<FaultType>> rounds = new ArrayList<>();
         List<FaultType> deck = new ArrayList<>();
         int left = count;
@@ -53,7 +53,10 @@ record FaultPlan(List<List<FaultType>> rounds) {
             }
             List<FaultType> round = new ArrayList<>(List.of(deck.get(0)));
             if (left > 1 && random.nextInt(OVERLAP_ODDS) == 0) {
-                deck.stream().filter(deck.get(0)::mayOverlap).findFirst().ifPresent(round::add);
+                deck.stream()
+                        .filter(other -> deck.get(0).mayOverlap(other, separatesRoles))
+                        .findFirst()
+                        .ifPresent(round::add);
             }
             deck.removeAll(round);
             rounds.add(round);

@@ -63,7 +63,7 @@ record FaultType(String name, Layer layer, Preparation preparation) {
     /** A process or network fault. */
     static FaultType of(Fault fault) {
         return new FaultType(fault.name(), Layer.of(fault.kind), context -> {
-            TestMember victim = context.victim(fault.kind);
+            TestMember victim = context.cluster().processOf(context.victim(fault.kind));
             return new Steps(
                     () -> fault.inject(context.cluster(), victim),
                     () -> fault.hold(context.traffic()),
@@ -71,7 +71,11 @@ record FaultType(String name, Layer layer, Preparation preparation) {
         });
     }
 
-    boolean mayOverlap(FaultType other) {
-        return layer != other.layer && layer != Layer.CLUSTER && other.layer != Layer.CLUSTER;
+    /** @param separatesRoles otherwise a second fault in a server could hit a second machine */
+    boolean mayOverlap(FaultType other, boolean separatesRoles) {
+        return (separatesRoles || layer == Layer.HDFS || other.layer == Layer.HDFS)
+                && layer != other.layer
+                && layer != Layer.CLUSTER
+                && other.layer != Layer.CLUSTER;
     }
 }

@@ -3,7 +3,6 @@ package io.headrace.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -11,14 +10,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
-/** A network namespace and a directory, in which the processes of one machine run. */
+/** A network namespace and a directory, in which the process of one machine runs. */
 final class Machine implements AutoCloseable {
     /** The address of the test process, which must itself run in a private namespace. */
     static final String HUB = "198.18.0.1";
@@ -32,7 +29,7 @@ final class Machine implements AutoCloseable {
     /** Keeps the namespace alive. It exits with this JVM, which holds its standard input. */
     private final Process holder;
 
-    private final Map<Kind, ServerProcess> processes = new EnumMap<>(Kind.class);
+    private @Nullable ServerProcess process;
 
     /** Connects a machine to the hub, at an address that has not been used before. */
     Machine(String name, Path directory) throws IOException, InterruptedException {
@@ -88,21 +85,19 @@ final class Machine implements AutoCloseable {
         return directory;
     }
 
-    Map<Kind, ServerProcess> processes() {
-        return processes;
+    boolean isStarted() {
+        return process != null;
     }
 
-    ServerProcess process(Kind kind) {
-        return Objects.requireNonNull(processes.get(kind));
+    ServerProcess process() {
+        return Objects.requireNonNull(process);
     }
 
-    void launch(Kind kind, ProcessBuilder command, Path logs) {
+    void launch(ProcessBuilder command, Path logs) {
         command.command().addAll(0, List.of("nsenter", "--net", "--target", Long.toString(holder.pid())));
         command.environment()
                 .put("SYNC_DELAY_FILE", directory.resolve("sync-delay").toString());
-        processes.put(
-                kind,
-                ServerProcess.start(command, logs, name + "-" + kind.name().toLowerCase(Locale.ROOT)));
+        process = ServerProcess.start(command, logs, name);
     }
 
     /**
@@ -130,22 +125,23 @@ final class Machine implements AutoCloseable {
     }
 
     void signal(String signal) {
-        processes.values().stream().filter(ServerProcess::isAlive).forEach(process -> process.signal(signal));
+        if (process != null && process.isAlive()) {
+            process.signal(signal);
+        }
     }
 
-    /** Ends all faults, but restarts no process. */
+    /** Ends all faults, but does not restart the process. */
     void repair() throws IOException, InterruptedException {
         runInside("nft flush ruleset");
         delaySyncs(Duration.ZERO);
         signal("CONT");
     }
 
-    void kill(Kind kind) {
-        Objects.requireNonNull(processes.remove(kind)).kill();
-    }
-
     void powerOff() {
-        List.copyOf(processes.keySet()).forEach(this::kill);
+        if (process != null) {
+            process.kill();
+            process = null;
+        }
     }
 
     @Override

@@ -92,10 +92,9 @@ final class MachineCampaign {
     }
 
     private static ClusterSpec spec(SharedStorage storage) {
-        ClusterSpec spec = ClusterSpec.defaults()
-                .withQuorums(property("quorums", "3/3/2"))
+        return ClusterSpec.defaults()
+                .withQuorums(property("quorums", "2/2/2"))
                 .with("tier2", storage.address().toString());
-        return Boolean.getBoolean(PROPERTIES + "small") ? spec.withPartitions(16, 1) : spec;
     }
 
     private static void measureIdleRequests(MachineCluster cluster, int seconds) throws InterruptedException {

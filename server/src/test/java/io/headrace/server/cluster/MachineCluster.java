@@ -9,7 +9,6 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.persistence.tls.ZooKeeperSslContextSupplier;
 import io.headrace.platform.AtomicFileWriter;
-import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ServerProcess;
@@ -27,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,8 +33,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link ClusterSpec} in the layout of the runbooks, with default ports and timeouts: each {@link Machine} has a
- * bookie and a node, and the first three have a ZooKeeper server. There is one more machine than the ensemble size.
+ * Runs a {@link ClusterSpec} in the layout of the runbooks, with default ports and timeouts: each {@link Machine} runs
+ * one process, and the first three are the members. There is one more machine than the ensemble size.
  */
 final class MachineCluster implements AutoCloseable {
     private static final int ZOOKEEPERS = 3;
@@ -110,41 +108,27 @@ final class MachineCluster implements AutoCloseable {
 
     /** Starts the processes that have not been started or were killed, and waits until they are ready. */
     void start(List<Machine> targets) {
-        for (Kind kind : List.of(Kind.ZOOKEEPER, Kind.BOOKIE, Kind.NODE)) {
-            List<Machine> missing = targets.stream()
-                    .filter(machine ->
-                            !machine.processes().containsKey(kind) && (kind != Kind.ZOOKEEPER || hasZooKeeper(machine)))
-                    .toList();
-            missing.forEach(machine -> launch(machine, kind, machine.name()));
-            missing.forEach(machine -> machine.process(kind).awaitReady());
-        }
+        List<Machine> missing =
+                targets.stream().filter(machine -> !machine.isStarted()).toList();
+        missing.forEach(this::launch);
+        missing.forEach(machine -> machine.process().awaitReady());
     }
 
-    void launch(Machine machine, Kind kind, String advertised) {
-        Map<String, String> settings = new HashMap<>(
-                switch (kind) {
-                    case ZOOKEEPER ->
-                        Map.of(
-                                "id",
-                                Integer.toString(number(machine)),
-                                "servers",
-                                "1=m1:2888:3888,2=m2:2888:3888,3=m3:2888:3888");
-                    case BOOKIE -> Map.of("zookeeper", ZOOKEEPER, "advertised-host", advertised);
-                    case NODE ->
-                        spec.with("zookeeper", ZOOKEEPER)
-                                .with("advertised-host", advertised)
-                                .with("node", machine.name())
-                                .deviations();
-                });
-        String name = kind == Kind.NODE ? "server" : kind.name().toLowerCase(Locale.ROOT);
-        settings.put("data", machine.directory().resolve(name).toString());
-        settings.put("host", machine.address());
+    /** Each member finds its address and name itself. */
+    void launch(Machine machine) {
+        Map<String, String> settings = new HashMap<>(spec.deviations());
+        settings.put("members", "m1,m2,m3");
+        settings.put("data", machine.directory().resolve("data").toString());
         settings.put("security", certificate.isPresent() ? "tls" : "open");
-        ProcessBuilder command = command(List.of(name), settings);
+        if (!hasZooKeeper(machine)) {
+            // All machines here have the same host name.
+            settings.put("advertised-host", machine.name());
+        }
+        ProcessBuilder command = command(List.of("server"), settings);
         command.environment()
                 .put("LD_PRELOAD", directory.resolve("sync-delay.so").toString());
         command.environment().put("HEADRACE_ZONE", "zone-" + number(machine));
-        machine.launch(kind, command, logs);
+        machine.launch(command, logs);
     }
 
     private ProcessBuilder command(List<String> words, Map<String, String> settings) {

@@ -5,7 +5,6 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.platform.DaemonThreads;
-import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.verticles.cluster.ClusterView;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +55,7 @@ final class MachineFaults {
     }
 
     private void killNode(Machine victim) throws Exception {
-        victim.kill(Kind.NODE);
+        victim.powerOff();
         oracle.awaitProgress();
     }
 
@@ -69,7 +68,7 @@ final class MachineFaults {
         cluster.start(cluster.machines());
         oracle.awaitHealed();
         // Without another bookie, writes depend on the new address.
-        cluster.machinesExcept(victim).get(0).process(Kind.BOOKIE).signal("STOP");
+        cluster.machinesExcept(victim).get(0).signal("STOP");
         oracle.awaitAllKeys();
     }
 
@@ -85,7 +84,7 @@ final class MachineFaults {
         try (Machine clone = cluster.copy(victim)) {
             victim.signal("CONT");
             oracle.awaitHealed();
-            victim.processes().keySet().forEach(kind -> cluster.launch(clone, kind, clone.address()));
+            cluster.launch(clone);
             awaitRejected(clone);
             oracle.awaitProgress();
         }
@@ -102,12 +101,8 @@ final class MachineFaults {
     }
 
     private void awaitRejected(Machine duplicate) throws Exception {
-        for (var process : duplicate.processes().entrySet()) {
-            oracle.await("the duplicate " + process.getKey() + " exits", () -> !process.getValue()
-                    .isAlive());
-            assertThat(process.getValue().toString())
-                    .containsAnyOf("copy of", "is a clone", "has been replaced", "another node named");
-        }
+        oracle.await("the duplicate exits", () -> !duplicate.process().isAlive());
+        assertThat(duplicate.process().toString()).containsAnyOf("copy of", "is a clone", "has been replaced");
     }
 
     private void loseTraffic(Machine victim, String hook, String match) throws Exception {
@@ -151,12 +146,12 @@ final class MachineFaults {
         oracle.awaitReport(victim, "disk_failing");
         oracle.awaitEvacuated(victim);
         oracle.awaitProgress();
-        assertThat(cluster.get(victim, 3180, "/health")).contains(" 503 ", "a sync takes more than");
+        assertThat(cluster.get(victim, 10081, "/health")).contains("a sync takes more than");
     }
 
     private void loseBookie(Machine victim) throws Exception {
         List<String> before = reopenedPartitions();
-        victim.kill(Kind.BOOKIE);
+        victim.powerOff();
         oracle.awaitProgress();
         oracle.await("the bookie is missing", () -> reports("bookie_missing"));
         oracle.await("its ledgers are re-replicated", () -> !reports("bookie_missing"));
@@ -268,9 +263,14 @@ final class MachineFaults {
         }
         oracle.await("the outage is reported", () -> reports("storage_fails"));
         oracle.beginRound();
-        cluster.machines().forEach(machine -> machine.process(Kind.NODE).signal("STOP"));
+        for (Machine machine : cluster.machines()) {
+            machine.drop("output", "tcp dport 2181");
+        }
         oracle.await("all sessions expire", () -> oracle.view().nodes().isEmpty());
-        cluster.machines().forEach(machine -> machine.signal("CONT"));
+        for (Machine machine : cluster.machines()) {
+            machine.repair();
+            dropStorageTraffic(machine);
+        }
         oracle.awaitWrites();
         oracle.await("all partitions serve", () -> !reports("partition_unavailable") && !reports("partition_unowned"));
     }

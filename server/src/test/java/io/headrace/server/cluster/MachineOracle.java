@@ -129,9 +129,9 @@ final class MachineOracle {
                     .entrySet());
             remaining.addAll(cluster.query(ClusterAdmin::missingBookies));
             for (Machine machine : cluster.machines()) {
-                machine.processes().forEach((kind, process) -> assertThat(process.isAlive())
-                        .as("%s on %s is running", kind, machine.name())
-                        .isTrue());
+                assertThat(machine.process().isAlive())
+                        .as("%s is running", machine.name())
+                        .isTrue();
                 NodeInfo node = view.nodes().get(machine.name());
                 if (node == null
                         || !node.faults().isEmpty()

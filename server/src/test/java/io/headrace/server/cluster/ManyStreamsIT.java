@@ -94,7 +94,7 @@ final class ManyStreamsIT {
             ClusterSpec spec = ClusterSpec.defaults()
                     .with("tier2", hdfs.address().toString())
                     .with("session-timeout", "20s");
-            try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
+            try (ProcessCluster cluster = ProcessCluster.start(spec, directory, directory);
                     HeadraceClient client = connect(cluster.nodes())) {
                 client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
                 int before = streams / 10 * 9;

@@ -22,7 +22,12 @@ final class ProxyLink implements AutoCloseable {
         BUS,
         HAZELCAST,
         /** Traffic between ZooKeeper servers. */
-        QUORUM
+        QUORUM;
+
+        /** Returns whether a process needs this traffic for its sessions, also with a ZooKeeper server of its own. */
+        boolean isZooKeeper() {
+            return this == ZOOKEEPER || this == QUORUM;
+        }
     }
 
     ProxyLink(TestMember from, TestMember to, TrafficType type, int port) {

@@ -35,7 +35,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -45,11 +47,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.zookeeper.KeeperException;
 import org.jspecify.annotations.Nullable;
 
-/** A local multi-process cluster: three ZooKeeper servers, three nodes, bookies, and optionally HDFS. */
+/** A local multi-process cluster: three machines or separate roles, and optionally HDFS. */
 final class TestCluster implements AutoCloseable {
     private static final List<String> PORT_OPTIONS =
             ClusterSpec.PORTS.stream().map(port -> "--" + port).toList();
@@ -72,6 +73,7 @@ final class TestCluster implements AutoCloseable {
     private final ClusterSetup setup;
     private final SharedStorage storage;
     private final HealthProbe health;
+    private final Set<List<Object>> links = new HashSet<>();
     private final Map<TestMember, SmallDisk> disks = new HashMap<>();
     private final Map<TestMember, List<Integer>> portsByMember;
     private @Nullable ClusterAdmin admin;
@@ -113,13 +115,15 @@ final class TestCluster implements AutoCloseable {
         TestCluster cluster = new TestCluster(directory, network, setup);
         try {
             if (setup.smallDisks()) {
-                for (TestMember member : setup.members()) {
+                for (TestMember member : setup.processes()) {
                     cluster.disks.put(member, SmallDisk.mount(directory.resolve(member.host()), DISK_MIB));
                 }
             }
             cluster.openLinks();
-            cluster.startAll(TestMember.all(Kind.ZOOKEEPER).toList());
-            cluster.startAll(cluster.members(Kind.BOOKIE));
+            if (setup.separatesRoles()) {
+                cluster.startAll(TestMember.all(Kind.ZOOKEEPER).toList());
+                cluster.startAll(cluster.members(Kind.BOOKIE));
+            }
             cluster.startAll(TestMember.all(Kind.NODE).limit(nodes).toList());
             return cluster;
         } catch (Exception | AssertionError e) {
@@ -134,31 +138,34 @@ final class TestCluster implements AutoCloseable {
                 switch (to.kind()) {
                     case ZOOKEEPER -> {
                         if (from.kind() == Kind.ZOOKEEPER) {
-                            network.open(from, to, TrafficType.QUORUM, port(to, 1));
-                            network.open(from, to, TrafficType.QUORUM, port(to, 2));
+                            open(from, to, TrafficType.QUORUM, port(to, 1));
+                            open(from, to, TrafficType.QUORUM, port(to, 2));
                         } else {
-                            network.open(from, to, TrafficType.ZOOKEEPER, port(to, 0));
+                            open(from, to, TrafficType.ZOOKEEPER, port(to, 0));
                         }
                     }
                     case BOOKIE -> {
                         if (from.kind() != Kind.ZOOKEEPER) {
-                            network.open(from, to, TrafficType.BOOKIE, port(to, 0));
+                            open(from, to, TrafficType.BOOKIE, port(to, 0));
                         }
                     }
                     case NODE -> {
                         if (from.kind() == Kind.NODE) {
                             // A gateway is also a client of the other nodes.
                             for (int i = 0; i < PORT_OPTIONS.size(); i++) {
-                                network.open(
-                                        from,
-                                        to,
-                                        i == HAZELCAST ? TrafficType.HAZELCAST : TrafficType.BUS,
-                                        port(to, i));
+                                open(from, to, i == HAZELCAST ? TrafficType.HAZELCAST : TrafficType.BUS, port(to, i));
                             }
                         }
                     }
                 }
             }
+        }
+    }
+
+    private void open(TestMember from, TestMember to, TrafficType type, int port) {
+        // The servers of one process share a link.
+        if (links.add(List.of(processOf(from), port))) {
+            network.open(processOf(from), processOf(to), type, port);
         }
     }
 
@@ -179,16 +186,22 @@ final class TestCluster implements AutoCloseable {
         return directory;
     }
 
+    /** See {@link ClusterSetup#processOf}. */
+    TestMember processOf(TestMember member) {
+        return setup.processOf(member);
+    }
+
+    /** Returns the subdirectory of one server. */
     Path dataDirectory(TestMember member) {
-        return directory.resolve(member.host()).resolve("data");
+        return Path.of(data(member), member.kind().name().toLowerCase(Locale.ROOT));
     }
 
     Path logDirectory(TestMember member) {
-        return directory.resolve("logs").resolve(member.host());
+        return directory.resolve("logs").resolve(processOf(member).host());
     }
 
     SmallDisk disk(TestMember member) {
-        return Objects.requireNonNull(disks.get(member), "the cluster has no small disks");
+        return Objects.requireNonNull(disks.get(processOf(member)), "the cluster has no small disks");
     }
 
     SharedStorage storage() {
@@ -208,12 +221,20 @@ final class TestCluster implements AutoCloseable {
         startAll(victims);
     }
 
-    /** Suspends all nodes during an action and until their sessions expire. Every partition is then recovered, with empty caches. */
+    /**
+     * Suspends all nodes during an action and until their sessions expire. Every partition is then recovered, with empty caches.
+     * Nodes that share their processes with ZooKeeper are killed instead.
+     */
     void failOverAfter(Work action) throws Exception {
         for (TestMember node : members(Kind.NODE)) {
             process(node).signal("STOP");
         }
         action.run();
+        if (!setup.separatesRoles()) {
+            processes.values().forEach(ServerProcess::kill);
+            startAll(members(Kind.NODE));
+            return;
+        }
         awaitView("all sessions have expired", view -> view.nodes().isEmpty());
         List<TestMember> survivors = members(Kind.NODE).stream()
                 .filter(node -> process(node).isAlive())
@@ -274,7 +295,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     ServerProcess process(TestMember member) {
-        ServerProcess process = processes.get(member);
+        ServerProcess process = processes.get(processOf(member));
         if (process == null) {
             throw new IllegalStateException(member + " has not been started");
         }
@@ -289,75 +310,45 @@ final class TestCluster implements AutoCloseable {
 
     /** Starts a stopped process without waiting for it. */
     void launch(TestMember member) throws IOException {
-        List<String> arguments =
-                switch (member.kind()) {
-                    case ZOOKEEPER -> zooKeeper(member);
-                    case BOOKIE ->
-                        Stream.concat(bookie(member).stream(), setup.bookieOptions().stream())
-                                .toList();
-                    case NODE -> node(member);
-                };
-        String options =
-                JAVA_OPTIONS + network.writeHostsFile(member, setup.members(), directory) + " " + setup.javaOptions();
-        Path logs = Files.createDirectories(logDirectory(member));
-        processes.put(member, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
-    }
-
-    private List<String> zooKeeper(TestMember member) {
-        String servers = TestMember.all(Kind.ZOOKEEPER)
-                .map(other -> other.number() + 1 + "=" + network.address(member, other) + ":" + port(other, 1) + ":"
-                        + port(other, 2))
-                .collect(Collectors.joining(","));
-        return List.of(
-                "zookeeper",
-                "--data",
-                data(member),
-                "--port",
-                Integer.toString(port(member, 0)),
-                "--id",
-                Integer.toString(member.number() + 1),
-                "--servers",
-                servers);
-    }
-
-    private List<String> bookie(TestMember bookie) {
-        return List.of(
-                "bookie",
-                "--bookie-http-port",
-                "0",
-                "--data",
-                data(bookie),
-                "--zookeeper",
-                zooKeeperFor(bookie),
-                "--advertised-host",
-                bookie.host(),
-                "--port",
-                Integer.toString(port(bookie, 0)));
-    }
-
-    private List<String> node(TestMember node) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "server",
-                "--data",
-                data(node),
-                "--node",
-                node.host(),
-                "--zookeeper",
-                zooKeeperFor(node),
-                "--advertised-host",
-                node.host(),
-                "--tier2",
-                tier2()));
-        for (int i = 0; i < PORT_OPTIONS.size(); i++) {
-            arguments.add(PORT_OPTIONS.get(i));
-            arguments.add(Integer.toString(port(node, i)));
+        TestMember process = processOf(member);
+        Map<String, String> settings = new HashMap<>(setup.spec().deviations());
+        settings.putAll(Map.of("data", data(process), "advertised-host", process.host(), "tier2", tier2()));
+        if (setup.separatesRoles()) {
+            settings.put("roles", process.kind().name().toLowerCase(Locale.ROOT));
         }
-        arguments.addAll(ClusterSpec.toOptions(setup.spec().deviations()));
-        return arguments;
+        if (setup.separatesRoles() && process.kind() != Kind.ZOOKEEPER) {
+            settings.put("zookeeper", zooKeeperFor(process));
+        } else {
+            int id = process.number() < TestMember.COUNT_PER_KIND ? process.number() + 1 : 0;
+            settings.putAll(Map.of("members", memberList(), "member-id", Integer.toString(id), "host", "127.0.0.1"));
+        }
+        if (process.kind() == Kind.NODE) {
+            settings.put("node", process.host());
+            for (int i = 0; i < ClusterSpec.PORTS.size(); i++) {
+                settings.put(ClusterSpec.PORTS.get(i), Integer.toString(port(process, i)));
+            }
+        }
+        TestMember bookie = TestMember.bookie(process.number());
+        if (processOf(bookie).equals(process)) {
+            settings.putAll(Map.of("bookie-port", Integer.toString(port(bookie, 0)), "bookie-http-port", "0"));
+        }
+        List<String> arguments = new ArrayList<>(List.of("server"));
+        arguments.addAll(ClusterSpec.toOptions(settings));
+        String options = JAVA_OPTIONS + network.writeHostsFile(process, setup.processes(), directory) + " "
+                + setup.javaOptions();
+        Path logs = Files.createDirectories(logDirectory(process));
+        processes.put(process, ServerProcess.start(options, logs, arguments.toArray(new String[0])));
+    }
+
+    private String memberList() {
+        return TestMember.all(Kind.ZOOKEEPER)
+                .map(server -> processOf(server).host() + ":" + port(server, 0) + ":" + port(server, 1) + ":"
+                        + port(server, 2))
+                .collect(Collectors.joining(","));
     }
 
     private String data(TestMember member) {
-        return dataDirectory(member).toString();
+        return directory.resolve(processOf(member).host()).resolve("data").toString();
     }
 
     private String tier2() {
@@ -370,7 +361,7 @@ final class TestCluster implements AutoCloseable {
 
     private String zooKeeperFor(TestMember member) {
         return TestMember.all(Kind.ZOOKEEPER)
-                .map(server -> network.address(member, server) + ":" + port(server, 0))
+                .map(server -> network.address(member, processOf(server)) + ":" + port(server, 0))
                 .collect(Collectors.joining(","));
     }
 

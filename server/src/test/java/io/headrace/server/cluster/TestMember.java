@@ -5,9 +5,9 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Identifies one process in a test cluster. */
+/** Identifies one server in a test cluster, or the process that runs it. */
 record TestMember(Kind kind, int number) {
-    /** The number of processes of each kind. A cluster may have additional bookies and nodes. */
+    /** The number of servers of each kind. A cluster may have additional bookies and nodes. */
     static final int COUNT_PER_KIND = 3;
 
     static final int MAX_NODES = 6;

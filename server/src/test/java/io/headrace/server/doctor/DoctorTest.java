@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -310,6 +311,8 @@ final class DoctorTest {
             assertFinding(Level.WARNING, "n1, event bus", "unless all 2 nodes");
             ClusterChecks.checkNodeCount(List.of(node.withWeight(0)), 24, findings);
             assertFinding(Level.PROBLEM, "nodes", "no live node");
+            ClusterChecks.checkNodeCount(Collections.nCopies(9, node), 24, findings);
+            assertFinding(Level.WARNING, "partitions", "9 nodes share 24");
         }
         Endpoint unreachable = new Endpoint("127.0.0.1", closed);
         ClusterChecks.checkBookies(
@@ -318,8 +321,7 @@ final class DoctorTest {
         ClusterChecks.reportMissingBookies(List.of("b4", "b5"), Set.of("b4"), id -> id, findings);
         assertFinding(Level.WARNING, "bookie", "b5 is not running");
         assertFinding(Level.PROBLEM, "bookie", "b4 is not running");
-        NodeInfo node =
-                new NodeInfo("n2", unreachable, unreachable, unreachable, unreachable, 1);
+        NodeInfo node = new NodeInfo("n2", unreachable, unreachable, unreachable, unreachable, 1);
         ClusterChecks.checkAddress(node, "store", unreachable, "advertised-store", 2, findings);
         assertFinding(Level.PROBLEM, "n2, store", "correct --advertised-store or --advertised-host on that node");
         ClusterChecks.checkDisk(node.withRejected(Set.of("segments-1")), findings);
@@ -374,13 +376,17 @@ final class DoctorTest {
         Quorums two = new Quorums(2, 2, 2);
         Quorums three = new Quorums(3, 3, 2);
         ClusterChecks unconfigured = new ClusterChecks(settings(), Optional.empty());
-        assertThat(unconfigured.checkQuorums(Optional.empty(), findings)).isEqualTo(three);
-        assertFinding(Level.OK, "copies", "--bookies is 3/3/2 by default; no existing log to compare it with");
-        assertThat(unconfigured.checkQuorums(Optional.of(two), findings)).isEqualTo(two);
+        assertThat(unconfigured.checkQuorums(Optional.empty(), Optional.empty(), findings))
+                .isEqualTo(two);
+        assertFinding(Level.OK, "copies", "--bookies is 2/2/2 by default; no existing log to compare it with");
+        assertThat(unconfigured.checkQuorums(Optional.of(two), Optional.of(three), findings))
+                .isEqualTo(three);
         assertFinding(Level.WARNING, "copies", "such as --bookies 2/2/2");
         ClusterChecks configured = new ClusterChecks(settings("bookies", "2/2/2"), Optional.empty());
-        assertThat(configured.checkQuorums(Optional.of(two), findings)).isEqualTo(two);
+        assertThat(configured.checkQuorums(Optional.of(two), Optional.empty(), findings))
+                .isEqualTo(two);
         assertFinding(Level.OK, "copies", "--bookies is 2/2/2, matching the newest log");
-        assertThat(configured.checkQuorums(Optional.of(three), findings)).isEqualTo(two);
+        assertThat(configured.checkQuorums(Optional.of(three), Optional.empty(), findings))
+                .isEqualTo(two);
     }
 }

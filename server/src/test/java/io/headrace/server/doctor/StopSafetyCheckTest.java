@@ -45,9 +45,7 @@ final class StopSafetyCheckTest {
             Endpoint address = new Endpoint("m" + number, 1);
             zooKeepers.put(address, true);
             addBookie("b" + number, address.host());
-            nodes.put(
-                    address.host(),
-                    new NodeInfo(address.host(), address, address, address, address, 1));
+            nodes.put(address.host(), new NodeInfo(address.host(), address, address, address, address, 1));
         }
     }
 

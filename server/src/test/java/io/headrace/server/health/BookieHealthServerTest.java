@@ -27,7 +27,7 @@ final class BookieHealthServerTest {
     private final CertificateMonitor certificates =
             new CertificateMonitor(() -> Instant.now().plus(Duration.ofDays(710)));
     private final BookieHealthServer server = new BookieHealthServer(
-            () -> new BookieReport("bookie-1", Optional.of("west"), List.copyOf(problems), 1_500, 0, 2, 30),
+            () -> new BookieReport("bookie-1", Optional.of("west"), List.copyOf(problems), 1_500, 0, false, 2, 30),
             certificates);
 
     @AfterEach

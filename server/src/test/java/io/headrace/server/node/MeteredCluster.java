@@ -68,7 +68,7 @@ final class MeteredCluster implements AutoCloseable {
                         .nodeSettings("node-" + zone, directory, zooKeeper.connectString()))
                 .map(options ->
                         Settings.resolve(options, Map.of(), null).withTiming(ServerTiming.DEFAULT.withClock(clock)))
-                .map(ClusterNode::startBalanced)
+                .map(node -> ClusterNode.start(node, new ClusterNode.Colocation(Optional.empty(), 0, true)))
                 .toList();
     }
 

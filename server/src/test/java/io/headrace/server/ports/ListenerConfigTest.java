@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.StartException;
-import io.headrace.server.launch.EnsembleLauncher;
 import io.headrace.server.settings.Settings;
 import io.headrace.server.settings.SettingsException;
 import java.util.List;
@@ -35,14 +34,6 @@ final class ListenerConfigTest {
         assertRejected(Map.of("host", "0.0.0.0", "security", "open"), "--advertised-host");
         assertThat(config(Map.of("host", "0.0.0.0", "security", "open", "advertised-host", "node1.example.org")))
                 .isEqualTo(new ListenerConfig("0.0.0.0", "node1.example.org", Map.of()));
-    }
-
-    @Test
-    void rejectsWildcardAddressForZooKeeper() {
-        Settings all = Settings.resolve(Map.of("host", "0.0.0.0", "security", "open"), Map.of(), null);
-        assertThatExceptionOfType(SettingsException.class)
-                .isThrownBy(() -> EnsembleLauncher.startZooKeeper(all, 0, 1, ""))
-                .withMessageContaining("use a specific address of this machine");
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.pem.Pem;
-import io.headrace.persistence.tls.ProcessCertificate;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.server.StartException;
 import io.headrace.server.settings.Settings;
@@ -13,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,7 +56,7 @@ final class ClusterSecurityTest {
     }
 
     @Test
-    void sharesCaAcrossMachinesAndRequiresExistingAccounts() throws Exception {
+    void sharesCaAcrossMachines() throws Exception {
         Path one = ClusterSecurity.prepare(directory, List.of("10.0.0.1", "one.test"));
         byte[] ca = Files.readAllBytes(directory.resolve(GeneratedCertificates.CA_FILE));
         byte[] keys = Files.readAllBytes(directory.resolve("signing-keys"));
@@ -70,13 +68,5 @@ final class ClusterSecurityTest {
         assertThat(directory.resolve(GeneratedCertificates.CA_FILE)).hasBinaryContent(ca);
         assertThat(directory.resolve("signing-keys")).hasBinaryContent(keys);
         Pem.verifyKeyPair(Files.readAllBytes(two), Files.readAllBytes(two));
-
-        Files.delete(directory.resolve("accounts"));
-        Optional<ProcessCertificate> certificate =
-                Optional.of(new ProcessCertificate(two, directory.resolve(GeneratedCertificates.CA_FILE)));
-        assertThatThrownBy(() ->
-                        ServerSecurity.ofNode(Settings.resolve(Map.of("security", "on"), Map.of(), null), certificate))
-                .isInstanceOf(StartException.class)
-                .hasMessageContaining(directory.resolve("accounts") + " does not exist");
     }
 }

@@ -2,6 +2,7 @@
 package io.headrace.security;
 
 import io.headrace.pem.Pem;
+import io.headrace.security.SecurityStore.Document;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,7 +34,6 @@ public final class AccessControl implements AccessService, AutoCloseable {
     private static final String BEARER = "Bearer ";
     private static final String NODE = "Node ";
     static final String USER_PREFIX = "user:";
-    private static final String QUOTAS = "quotas";
 
     /** Deliberately does not reveal whether the username or the password was wrong. */
     private static final String AUTHENTICATION_FAILED = "Authentication failed";
@@ -66,6 +66,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     private static final Principal CLUSTER = new TokenPrincipal(Principal.NODE, () -> true);
 
+    private final SecurityStore store;
     private final List<WatchedFile<?>> files = new ArrayList<>();
     private final WatchedFile<AccountRegistry> accounts;
     private final WatchedFile<SigningKeys> keys;
@@ -89,15 +90,14 @@ public final class AccessControl implements AccessService, AutoCloseable {
         this.audit = audit;
         this.clock = clock;
         this.requiredReaderLevel = options.requiredReaderLevel();
-        accounts = watch(options.accounts(), AccessControl::accounts);
-        if (!Files.exists(options.signingKeys())) {
-            SigningKeys.rotate(options.signingKeys());
+        this.store = options.store();
+        accounts = watch(WatchedFile.of(store, Document.ACCOUNTS, AccessControl::accounts));
+        if (store instanceof FileSecurityStore local && !Files.exists(local.signingKeys())) {
+            rotate(local.signingKeys());
         }
-        keys = watch(options.signingKeys(), SigningKeys::parse);
-        userCas = WatchedFile.optional(options.userCas(), Pem::trustManager);
-        files.add(userCas);
-        quotas = WatchedFile.optional(options.accounts().resolveSibling(QUOTAS), QuotaConfig::parse);
-        files.add(quotas);
+        keys = watch(WatchedFile.of(store, Document.SIGNING_KEYS, SigningKeys::parse));
+        userCas = watch(WatchedFile.optional(options.userCas(), Pem::trustManager));
+        quotas = watch(WatchedFile.of(store, Document.QUOTAS, QuotaConfig::parse));
         passwords = new PasswordVerifier(accounts::content);
         sessions = new SessionTokenManager(keys::content, this::findUser);
         tickets = new TicketManager(keys::content, this::resolveIssuer, clock);
@@ -105,7 +105,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
                 keys::content, options.tokenTtl(), options.requiredReaderLevel(), this::resolveBearer);
         if (options.provider().isPresent()) {
             AccessOptions.Provider providerOptions = options.provider().get();
-            WatchedFile<ClaimRules> rules = watch(providerOptions.rules(), ClaimRules::parse);
+            WatchedFile<ClaimRules> rules = watch(new WatchedFile<>(providerOptions.rules(), ClaimRules::parse));
             provider = new IdentityProvider(
                     providerOptions.issuer(),
                     providerOptions.audience(),
@@ -133,11 +133,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     /** Generates a new token signing key. The previous key remains valid until the next rotation. */
     public static void rotate(Path signingKeys) throws IOException {
-        SigningKeys.rotate(signingKeys);
+        FileSecurityStore usual = FileSecurityStore.beside(signingKeys.resolveSibling(Document.ACCOUNTS.fileName()));
+        new AccountEditor(new FileSecurityStore(usual.accounts(), signingKeys, usual.quotas())).rotateSigningKey();
     }
 
-    private <T> WatchedFile<T> watch(Path path, WatchedFile.Parser<T> parser) throws IOException {
-        WatchedFile<T> file = new WatchedFile<>(path, parser);
+    private <T> WatchedFile<T> watch(WatchedFile<T> file) {
         files.add(file);
         return file;
     }
@@ -149,8 +149,8 @@ public final class AccessControl implements AccessService, AutoCloseable {
         return accounts;
     }
 
-    /** Reloads modified files. Call about once a second, from a single thread that may block. */
-    public void reloadChangedFiles() {
+    /** Reloads modified files. Call about once a second, from a thread that may block. */
+    public synchronized void reloadChangedFiles() {
         for (WatchedFile<?> file : files) {
             AccountRegistry before = accounts.content();
             if (file.poll()) {
@@ -158,8 +158,7 @@ public final class AccessControl implements AccessService, AutoCloseable {
                 if (file == accounts) {
                     accounts.content().changesSince(before).forEach(audit::add);
                 } else {
-                    audit.add(AuditEvent.fileChanged(
-                            "changeFile", file.path().toAbsolutePath().toString()));
+                    audit.add(AuditEvent.fileChanged("changeFile", file.location()));
                 }
             }
         }
@@ -187,14 +186,22 @@ public final class AccessControl implements AccessService, AutoCloseable {
     }
 
     @Override
-    public String accountsFile() {
-        return accounts.path().toAbsolutePath().toString();
+    public SortedMap<String, String> quotas() {
+        return quotas.content().limits();
     }
 
     @Override
-    public CompletionStage<Void> changeAccounts(AccountFile.Change change) {
+    public String accountsFile() {
+        return store instanceof FileSecurityStore ? accounts.location() : "";
+    }
+
+    @Override
+    public CompletionStage<Void> changeAccounts(AccountEditor.Change change) {
         return updateExecutor.run(() -> {
-            change.applyTo(new AccountFile(accounts.path()));
+            change.applyTo(new AccountEditor(store));
+            if (store.isAtomic()) {
+                reloadChangedFiles();
+            }
             return null;
         });
     }

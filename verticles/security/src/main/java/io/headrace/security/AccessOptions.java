@@ -9,21 +9,33 @@ import java.util.Optional;
 /**
  * Access control configuration.
  *
- * @param accounts the accounts file, in Pravega's format; need not exist if a provider is configured. An optional
- *     {@code quotas} file in the same directory defines usage limits (see {@link QuotaConfig})
+ * @param store holds the accounts, signing keys and quotas; a missing signing key file is created
  * @param userCas the PEM file with the CAs that sign user certificates; need not exist
- * @param signingKeys the file with the token signing keys shared by all nodes; created if missing
  * @param tokenTtl the TTL of delegation tokens; must exceed 5 s
  * @param requiredReaderLevel see {@link AccessService#requiredReaderLevel}
  * @param provider the identity provider that issues access tokens, if any
  */
 public record AccessOptions(
-        Path accounts,
-        Path userCas,
-        Path signingKeys,
-        Duration tokenTtl,
-        Level requiredReaderLevel,
-        Optional<Provider> provider) {
+        SecurityStore store, Path userCas, Duration tokenTtl, Level requiredReaderLevel, Optional<Provider> provider) {
+
+    /** Creates options with files, of which the one with the quotas is beside the accounts file. */
+    public AccessOptions(
+            Path accounts,
+            Path userCas,
+            Path signingKeys,
+            Duration tokenTtl,
+            Level requiredReaderLevel,
+            Optional<Provider> provider) {
+        this(
+                new FileSecurityStore(
+                        accounts,
+                        signingKeys,
+                        FileSecurityStore.beside(accounts).quotas()),
+                userCas,
+                tokenTtl,
+                requiredReaderLevel,
+                provider);
+    }
 
     /**
      * OpenID provider configuration.

@@ -156,18 +156,23 @@ public interface AccessService {
         return new TreeMap<>();
     }
 
+    /** Returns the limits of each entry in the quotas, as in {@code in=20MB/s connections=50}. */
+    default SortedMap<String, String> quotas() {
+        return new TreeMap<>();
+    }
+
     /** Returns the path of the file that {@link #changeAccounts} modifies, or an empty string if there is none. */
     default String accountsFile() {
         return "";
     }
 
     /**
-     * Modifies the accounts file on a worker thread. The change takes effect within two seconds.
+     * Modifies the accounts, quotas or signing keys on a worker thread. The change takes effect within two seconds.
      *
      * @return a stage that fails with {@link IllegalArgumentException} if the change is invalid, or with
-     *     {@link java.io.IOException} if the file cannot be updated
+     *     {@link java.io.IOException} if the {@link SecurityStore} cannot be updated
      */
-    default CompletionStage<Void> changeAccounts(AccountFile.Change change) {
+    default CompletionStage<Void> changeAccounts(AccountEditor.Change change) {
         return CompletableFuture.failedFuture(new IllegalArgumentException(
                 "accounts are not available because security is disabled; start the server with" + " --security on"));
     }

@@ -29,6 +29,8 @@ public enum Operation {
     REMOVE_USER(Target.ACCOUNT, AccessRule.UPDATE, "Remove a user", "removeUser"),
     CHANGE_PASSWORD(Target.ACCOUNT, AccessRule.UPDATE, "Change a password", "changePassword"),
     CHANGE_PERMISSIONS(Target.ACCOUNT, AccessRule.UPDATE, "Grant or revoke any permission", "changePermissions"),
+    CHANGE_QUOTA(Target.ACCOUNT, AccessRule.UPDATE, "Set or remove a quota", "changeQuota"),
+    ROTATE_SIGNING_KEY(Target.ACCOUNT, AccessRule.UPDATE, "Rotate the token signing key", "rotateSigningKey"),
     LIST_SCOPES(Target.SERVER, AccessRule.READ, "List scopes"),
     READ_SCOPE(Target.SCOPE, AccessRule.READ, "Look up a scope or list its contents"),
     CREATE_SCOPE(Target.SCOPE, AccessRule.UPDATE_ROOT, "Create a scope", "createScope"),

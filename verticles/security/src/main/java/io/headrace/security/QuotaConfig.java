@@ -3,12 +3,17 @@ package io.headrace.security;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The parsed contents of a quotas file, with one principal per line:
@@ -22,14 +27,17 @@ final class QuotaConfig {
     private static final Pattern NUMBER = Pattern.compile("[0-9]{1,9}");
 
     private final Map<String, Quota> byName;
+    private final SortedMap<String, String> limits;
 
-    private QuotaConfig(Map<String, Quota> byName) {
+    private QuotaConfig(Map<String, Quota> byName, SortedMap<String, String> limits) {
         this.byName = byName;
+        this.limits = Collections.unmodifiableSortedMap(limits);
     }
 
     /** @throws IOException if a line is malformed */
     static QuotaConfig parse(byte[] file) throws IOException {
         Map<String, Quota> byName = new HashMap<>();
+        SortedMap<String, String> limits = new TreeMap<>();
         List<String> lines = new String(file, StandardCharsets.UTF_8).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).strip();
@@ -41,12 +49,57 @@ final class QuotaConfig {
                             "malformed quota, expected a line such as \"user: in=20MB/s out=50MB/s"
                                     + " connections=100 streams=1000\"");
                 }
-                byName.put(
-                        line.substring(0, colon).strip(),
-                        parseQuota(i, line.substring(colon + 1).strip()));
+                String name = nameOf(line.substring(0, colon));
+                String text = line.substring(colon + 1).strip();
+                byName.put(name, parseQuota(i, text));
+                limits.put(name, text);
             }
         }
-        return new QuotaConfig(byName);
+        return new QuotaConfig(byName, limits);
+    }
+
+    /**
+     * Returns the text with another line for one principal.
+     *
+     * @param limits such as {@code in=20MB/s connections=50}, or empty to remove the line
+     * @throws IllegalArgumentException if the name or the limits are invalid, or there is no line to remove
+     */
+    static String withEntry(String text, String principal, String limits) {
+        String name = nameOf(principal);
+        String entry = name + ": " + limits.strip();
+        if (name.isBlank()
+                || name.startsWith("#")
+                || entry.chars().anyMatch(Character::isISOControl)
+                || limits.contains(":")) {
+            throw new IllegalArgumentException("invalid quota \"" + entry + "\": expected a user name, token:NAME or *,"
+                    + " with limits such as in=20MB/s connections=50");
+        }
+        List<String> lines = new ArrayList<>(text.lines().toList());
+        boolean existed = lines.removeIf(line -> line.contains(":")
+                && nameOf(line.substring(0, line.lastIndexOf(':'))).equals(name));
+        if (!limits.isBlank()) {
+            try {
+                var unused = parse(entry.getBytes(StandardCharsets.UTF_8));
+            } catch (IOException e) {
+                throw new IllegalArgumentException(
+                        String.valueOf(e.getMessage()).replaceFirst("^line 1: ", ""), e);
+            }
+            lines.add(entry);
+        } else if (!existed) {
+            throw new IllegalArgumentException(name + " has no quota");
+        }
+        return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
+    }
+
+    /** Accepts a user also by the ID under which the audit trail names it. */
+    private static String nameOf(String principal) {
+        String name = principal.strip();
+        return name.startsWith(AccessControl.USER_PREFIX) ? name.substring(AccessControl.USER_PREFIX.length()) : name;
+    }
+
+    /** Returns the limits as they were written, by name. */
+    SortedMap<String, String> limits() {
+        return limits;
     }
 
     private static Quota parseQuota(int line, String text) throws IOException {

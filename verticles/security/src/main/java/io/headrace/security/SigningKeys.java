@@ -3,8 +3,6 @@ package io.headrace.security;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -42,16 +40,13 @@ record SigningKeys(List<byte[]> keys) {
         return new SigningKeys(keys);
     }
 
-    /** Prepends a new random key and retains the previous one. Creates the file if it does not exist. */
-    static void rotate(Path path) throws IOException {
+    /** Returns the text with a new random key before the previous one, if any. */
+    static String rotate(String text) {
         byte[] random = new byte[MIN_BYTES];
         new SecureRandom().nextBytes(random);
         List<String> lines = new ArrayList<>(List.of(HexFormat.of().formatHex(random)));
-        if (Files.exists(path)) {
-            lines.addAll(lines(Files.readAllBytes(path)));
-        }
-        String kept = String.join("\n", lines.subList(0, Math.min(MAX_KEYS, lines.size()))) + "\n";
-        SecretFiles.replace(path, kept.getBytes(StandardCharsets.UTF_8));
+        lines.addAll(lines(text.getBytes(StandardCharsets.UTF_8)));
+        return String.join("\n", lines.subList(0, Math.min(MAX_KEYS, lines.size()))) + "\n";
     }
 
     private static List<String> lines(byte[] file) {

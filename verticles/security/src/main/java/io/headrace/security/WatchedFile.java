@@ -2,6 +2,7 @@
 package io.headrace.security;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -9,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file that is reloaded while the server runs. If a new version is malformed, the error is logged and the
+ * A small file, or a document of a {@link SecurityStore}, that is reloaded while the server runs. If a new version is malformed, the error is logged and the
  * previous content stays in effect.
  *
  * <p>{@link #poll} must be called from a single thread; {@link #content} is thread-safe.
@@ -28,9 +29,14 @@ public final class WatchedFile<T> {
         T parse(byte[] bytes) throws IOException;
     }
 
-    private final Path path;
+    private interface Source {
+        byte[] read() throws IOException;
+    }
+
+    private final String location;
+    private final Source source;
+    private final boolean isAtomic;
     private final Parser<T> parser;
-    private final boolean mayBeMissing;
     private volatile T content;
 
     /** The bytes last passed to the parser, whether or not parsing succeeded. */
@@ -47,19 +53,20 @@ public final class WatchedFile<T> {
      * @throws IOException if the file is unreadable or malformed; the message includes the path
      */
     public WatchedFile(Path path, Parser<T> parser) throws IOException {
-        this(path, parser, false);
+        this(path.toAbsolutePath().toString(), () -> Files.readAllBytes(path), false, parser);
     }
 
-    private WatchedFile(Path path, Parser<T> parser, boolean mayBeMissing) throws IOException {
-        this.path = path;
+    private WatchedFile(String location, Source source, boolean isAtomic, Parser<T> parser) throws IOException {
+        this.location = location;
+        this.source = source;
+        this.isAtomic = isAtomic;
         this.parser = parser;
-        this.mayBeMissing = mayBeMissing;
-        this.lastParsed = read();
+        this.lastParsed = source.read();
         this.lastRead = lastParsed;
         try {
             this.content = parser.parse(lastParsed);
         } catch (IOException e) {
-            throw new IOException(path + ": " + e.getMessage(), e);
+            throw new IOException(location + ": " + e.getMessage(), e);
         }
     }
 
@@ -69,15 +76,35 @@ public final class WatchedFile<T> {
      * @throws IOException if the file is unreadable or malformed; the message includes the path
      */
     public static <T> WatchedFile<T> optional(Path path, Parser<T> parser) throws IOException {
-        return new WatchedFile<>(path, parser, true);
+        return new WatchedFile<>(
+                path.toAbsolutePath().toString(),
+                () -> Files.notExists(path) ? new byte[0] : Files.readAllBytes(path),
+                false,
+                parser);
     }
 
-    private byte[] read() throws IOException {
-        return mayBeMissing && Files.notExists(path) ? new byte[0] : Files.readAllBytes(path);
+    /**
+     * Loads a document of a store.
+     *
+     * @throws IOException if it is unreadable or malformed; the message includes the location
+     */
+    static <T> WatchedFile<T> of(SecurityStore store, SecurityStore.Document document, Parser<T> parser)
+            throws IOException {
+        return new WatchedFile<>(
+                store.locationOf(document),
+                () -> store.read(document).getBytes(StandardCharsets.UTF_8),
+                store.isAtomic(),
+                parser);
     }
 
+    /** Returns the absolute path, or the store's description. */
+    public String location() {
+        return location;
+    }
+
+    /** Returns the absolute path of a file. */
     public Path path() {
-        return path;
+        return Path.of(location);
     }
 
     public T content() {
@@ -85,15 +112,15 @@ public final class WatchedFile<T> {
     }
 
     /**
-     * Reloads the file if it has changed. A change must be seen by two consecutive polls, to avoid loading a partially
-     * written file. Call about once a second.
+     * Reloads the file if it has changed. A change of a file must be seen by two consecutive polls, to avoid loading
+     * a partially written one. Call about once a second.
      *
      * @return whether the content was replaced
      */
     public boolean poll() {
         try {
-            byte[] current = read();
-            boolean isStable = Arrays.equals(current, lastRead);
+            byte[] current = source.read();
+            boolean isStable = isAtomic || Arrays.equals(current, lastRead);
             lastRead = current;
             if (!isStable || Arrays.equals(current, lastParsed)) {
                 return false;
@@ -101,13 +128,13 @@ public final class WatchedFile<T> {
             lastParsed = current;
             content = parser.parse(current);
             lastError = "";
-            LOG.info("Reloaded {}", path);
+            LOG.info("Reloaded {}", location);
             return true;
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage());
             if (!message.equals(lastError)) {
                 lastError = message;
-                LOG.error("Failed to reload {}, keeping the previous version: {}", path, message);
+                LOG.error("Failed to reload {}, keeping the previous version: {}", location, message);
             }
             return false;
         }

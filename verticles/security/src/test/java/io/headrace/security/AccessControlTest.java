@@ -181,12 +181,12 @@ final class AccessControlTest {
     void invalidatesLoginsAndTokensOnPasswordChange() throws Exception {
         Principal anna = logIn(basic("anna:a:\u00e4"));
         String token = access.issueStoreToken(anna, Map.of(Resource.stream("s", "t"), Level.READ));
-        new AccountFile(accounts, 1).grant("anna", "prn::/", Level.READ);
+        new AccountEditor(accounts, 1).grant("anna", "prn::/", Level.READ);
         access.reloadChangedFiles();
         access.reloadChangedFiles();
         assertThat(anna.levelOf(Resource.ROOT)).isEqualTo(Level.READ);
         assertThat(check(token)).isEqualTo(StoreToken.Verdict.ALLOWED);
-        new AccountFile(accounts, 1).changePassword("anna", "new");
+        new AccountEditor(accounts, 1).changePassword("anna", "new");
         access.reloadChangedFiles();
         access.reloadChangedFiles();
         assertThat(anna.levelOf(SCOPE)).isEqualTo(Level.NONE);

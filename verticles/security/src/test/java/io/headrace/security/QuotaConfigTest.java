@@ -11,6 +11,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class QuotaConfigTest {
+    @Test
+    void replacesAndRemovesOneEntry() {
+        String text = "# limits\nuser:ann: streams=1\ntoken:ann: streams=2\n";
+        assertThat(QuotaConfig.withEntry(text, "ann", "in=1MB/s"))
+                .isEqualTo("# limits\ntoken:ann: streams=2\nann: in=1MB/s\n");
+        assertThat(QuotaConfig.withEntry(text, "token:ann", "")).isEqualTo("# limits\nuser:ann: streams=1\n");
+        assertThatThrownBy(() -> QuotaConfig.withEntry(text, "bob", "")).hasMessage("bob has no quota");
+        assertThatThrownBy(() -> QuotaConfig.withEntry(text, "ann", "in=fast")).hasMessageStartingWith("invalid rate");
+        assertThatThrownBy(() -> QuotaConfig.withEntry(text, "ann", "streams=1\n*: streams=1"))
+                .hasMessageStartingWith("invalid quota");
+    }
+
     private static final long UNLIMITED = Long.MAX_VALUE;
 
     private static QuotaConfig parse(String text) throws IOException {

@@ -22,7 +22,7 @@ final class SessionTokenTest {
     @TempDir
     Path directory;
 
-    private AccountFile accounts;
+    private AccountEditor accounts;
     private String token;
 
     /** Each instance represents another node, or the same node after a restart. */
@@ -44,7 +44,7 @@ final class SessionTokenTest {
 
     @BeforeEach
     void logIn() throws IOException {
-        accounts = new AccountFile(directory.resolve("accounts"), 1);
+        accounts = new AccountEditor(directory.resolve("accounts"), 1);
         accounts.add("anna", "secret");
         try (AccessControl node = open()) {
             token = node.startSession(

@@ -56,7 +56,9 @@ public final class AssignmentPlanner {
         if (!nodes.isEmpty()) {
             partitions.all().forEach(partition -> {
                 NodeInfo preferred = Objects.requireNonNull(view.nodes().get(assigned.get(partition)));
-                targets.put(partition, Placement.firstAccepting(partition, preferred, nodes).id());
+                targets.put(
+                        partition,
+                        Placement.firstAccepting(partition, preferred, nodes).id());
             });
         }
         return targets;

@@ -60,8 +60,7 @@ public record NodeInfo(
     }
 
     /** Creates a registration with no rejected partitions and no Hazelcast endpoint. */
-    public NodeInfo(
-            String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, int weight) {
+    public NodeInfo(String id, Endpoint store, Endpoint controller, Endpoint http, Endpoint bus, int weight) {
         this(
                 id,
                 store,
@@ -79,17 +78,7 @@ public record NodeInfo(
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
         return new NodeInfo(
-                id,
-                store,
-                controller,
-                http,
-                bus,
-                newWeight,
-                rejected,
-                faults,
-                hazelcast,
-                featureLevel,
-                internal);
+                id, store, controller, http, bus, newWeight, rejected, faults, hazelcast, featureLevel, internal);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */

@@ -196,7 +196,8 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
                 reconcile();
             }
             registry.reject(
-                    partitions.all()
+                    partitions
+                            .all()
                             .filter(partition -> !accepts(partition, condition))
                             .collect(Collectors.toSet()),
                     evacuation.reportedFaults().stream().map(NodeFault::label).collect(Collectors.toSet()));

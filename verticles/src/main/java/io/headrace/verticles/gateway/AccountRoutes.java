@@ -4,11 +4,12 @@ package io.headrace.verticles.gateway;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Action;
 import io.headrace.security.Level;
 import io.headrace.security.LoginFailedException;
 import io.headrace.security.Operation;
+import io.headrace.security.SecurityStore;
 import io.headrace.verticles.gateway.AdminApi.ApiResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -18,6 +19,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +36,7 @@ final class AccountRoutes {
     private static final String PASSWORD = "password";
     private static final String RESOURCE = "resource";
     private static final String LEVEL = "level";
+    private static final String LIMITS = "limits";
 
     void mount(AdminApi api, ApiRouter router) {
         api.route(router, HttpMethod.GET, ACCOUNTS, Operation.LIST_USERS, AccountRoutes::list);
@@ -47,6 +50,8 @@ final class AccountRoutes {
                 AccountRoutes::changePassword);
         api.route(router, HttpMethod.PUT, PERMISSIONS, Operation.CHANGE_PERMISSIONS, AccountRoutes::grant);
         api.route(router, HttpMethod.DELETE, PERMISSIONS, Operation.CHANGE_PERMISSIONS, AccountRoutes::revoke);
+        api.route(router, HttpMethod.PUT, ACCOUNT + "/quota", Operation.CHANGE_QUOTA, AccountRoutes::setQuota);
+        api.route(router, HttpMethod.POST, "/v1/signing-keys", Operation.ROTATE_SIGNING_KEY, AccountRoutes::rotateKey);
     }
 
     private static Future<ApiResponse> list(RoutingContext context) {
@@ -55,8 +60,10 @@ final class AccountRoutes {
         access.accounts()
                 .forEach((user, grants) ->
                         accounts.add(new JsonObject().put(USER, user).put("permissions", new JsonArray(grants))));
-        return Future.succeededFuture(
-                ApiResponse.ok(new JsonObject().put("accounts", accounts).put("file", access.accountsFile())));
+        return Future.succeededFuture(ApiResponse.ok(new JsonObject()
+                .put("accounts", accounts)
+                .put("quotas", new JsonObject(new TreeMap<String, Object>(access.quotas())))
+                .put("file", access.accountsFile())));
     }
 
     private static Future<ApiResponse> add(RoutingContext context) {
@@ -93,11 +100,21 @@ final class AccountRoutes {
         return change(context, user, accounts -> accounts.revoke(user, resource));
     }
 
+    private static Future<ApiResponse> setQuota(RoutingContext context) {
+        String user = user(context);
+        String limits = AdminApi.body(context).allowOnly(Set.of(LIMITS)).text(LIMITS);
+        return change(context, user, accounts -> accounts.setQuota(user, limits));
+    }
+
+    private static Future<ApiResponse> rotateKey(RoutingContext context) {
+        return change(context, "", AccountEditor::rotateSigningKey);
+    }
+
     private static String user(RoutingContext context) {
         return context.pathParam(USER);
     }
 
-    private static Future<ApiResponse> change(RoutingContext context, String user, AccountFile.Change change) {
+    private static Future<ApiResponse> change(RoutingContext context, String user, AccountEditor.Change change) {
         Context loop = context.vertx().getOrCreateContext();
         Promise<ApiResponse> done = Promise.promise();
         var unused = HttpAuthHandler.access(context)
@@ -117,10 +134,12 @@ final class AccountRoutes {
         String message = String.valueOf(cause.getMessage());
         if (cause instanceof IllegalArgumentException) {
             return ProblemException.badRequest(message);
+        } else if (cause instanceof SecurityStore.UnavailableException) {
+            return new ProblemException(503, message);
         } else if (cause instanceof LoginFailedException) {
             return new ProblemException(503, "too many concurrent account updates; retry later");
         }
-        LOG.error("Failed to update the accounts file", cause);
-        return new ProblemException(500, "failed to update the accounts file; see the server log for details");
+        LOG.error("Failed to update the accounts", cause);
+        return new ProblemException(500, "failed to update the accounts; see the server log for details");
     }
 }

@@ -18,7 +18,7 @@ public record FeatureLevel(int number) {
     /** Version 0.4.0. */
     public static final FeatureLevel V0_4 = new FeatureLevel(6);
 
-    /** Version 0.5.0 checks event boundaries, lists recent deletions, and rejects the tickets of revoked subjects. */
+    /** Version 0.5.0 checks event boundaries, lists recent deletions, rejects the tickets of revoked subjects, and shares accounts. */
     public static final FeatureLevel V0_5 = new FeatureLevel(7);
 
     /** The lowest level of a cluster that this version joins. */

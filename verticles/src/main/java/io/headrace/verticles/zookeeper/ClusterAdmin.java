@@ -19,8 +19,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.apache.bookkeeper.proto.BookieServiceInfoFormat;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -41,10 +43,14 @@ public final class ClusterAdmin implements AutoCloseable {
     /** The parent znode of running bookies. */
     private static final String BOOKIES = "/ledgers/available";
 
+    private static final String BOOKIE_LEASES = RegistryPaths.ROOT + "/bookie-leases";
+
     private static final String READ_ONLY = "readonly";
 
     /** The parent znode of all bookies, running or not. Entries remain until they are explicitly removed. */
     private static final String KNOWN_BOOKIES = "/ledgers/cookies";
+
+    private static final Pattern VOTER = Pattern.compile("server\\.([0-9]{1,9})=(\\S+?):participant");
 
     private final String servers;
     private final ZooKeeper client;
@@ -121,7 +127,9 @@ public final class ClusterAdmin implements AutoCloseable {
                     null);
         }
         for (String id : childNames(RegistryPaths.NODES)) {
-            if (data(RegistryPaths.node(id)).filter(text -> NodeInfo.lacksRoles(new JsonObject(text))).isPresent()) {
+            if (data(RegistryPaths.node(id))
+                    .filter(text -> NodeInfo.lacksRoles(new JsonObject(text)))
+                    .isPresent()) {
                 throw new ClusterException(
                         "node " + id + " has only some of the roles store, controller and gateway, which this version"
                                 + " cannot work with; restart it without --roles before the upgrade",
@@ -204,13 +212,39 @@ public final class ClusterAdmin implements AutoCloseable {
 
     /** Returns the number of voting ZooKeeper servers. */
     public int ensembleSize() throws InterruptedException {
-        return (int) Math.max(
-                1,
-                data(ZooDefs.CONFIG_NODE)
-                        .orElse("")
-                        .lines()
-                        .filter(line -> line.contains(":participant"))
-                        .count());
+        return Math.max(1, ensemble().size());
+    }
+
+    /** Returns the voting servers by ID, as {@code host:port:port}, according to the connected one; none if it runs alone. */
+    public SortedMap<Integer, String> ensemble() throws InterruptedException {
+        SortedMap<Integer, String> servers = new TreeMap<>();
+        VOTER.matcher(data(ZooDefs.CONFIG_NODE).orElse(""))
+                .results()
+                .forEach(server -> servers.put(Integer.parseInt(server.group(1)), server.group(2)));
+        return servers;
+    }
+
+    /** Returns whether any partition has been opened. */
+    public boolean hasLogs() throws InterruptedException {
+        return !childNames(RegistryPaths.LOGS).isEmpty();
+    }
+
+    /** Returns the stored quorums for new ledgers, which version 0.4.0 did not store. */
+    public Optional<String> quorums() throws InterruptedException {
+        return data(RegistryPaths.QUORUMS);
+    }
+
+    /** Stores the quorums unless the cluster has some, and returns the stored ones. */
+    public String getOrCreateQuorums(String proposed) throws InterruptedException {
+        create(RegistryPaths.ROOT, NO_DATA);
+        create(RegistryPaths.QUORUMS, proposed.getBytes(StandardCharsets.UTF_8));
+        return quorums().orElseThrow();
+    }
+
+    public void setQuorums(String quorums) throws InterruptedException {
+        if (!getOrCreateQuorums(quorums).equals(quorums)) {
+            set(RegistryPaths.QUORUMS, quorums.getBytes(StandardCharsets.UTF_8));
+        }
     }
 
     /** Returns whether any node is registered. */
@@ -283,6 +317,16 @@ public final class ClusterAdmin implements AutoCloseable {
         addBookies(BOOKIES, false, bookies);
         addBookies(BOOKIES + "/" + READ_ONLY, true, bookies);
         return bookies;
+    }
+
+    /** Returns whether any bookie holds its lease, which it releases as the last step of a clean stop. */
+    public boolean hasBookieLeases() throws InterruptedException {
+        for (String bookie : childNames(BOOKIE_LEASES)) {
+            if (!childNames(BOOKIE_LEASES + "/" + bookie).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the names of registered bookies that are not running. */

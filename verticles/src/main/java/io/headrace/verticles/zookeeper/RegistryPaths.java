@@ -11,6 +11,9 @@ final class RegistryPaths {
     /** Identity of the long-term storage that all nodes share. */
     static final String STORAGE = ROOT + "/storage";
 
+    /** The ensemble size and quorums for new ledgers, such as {@code 2/2/2}. */
+    static final String QUORUMS = ROOT + "/quorums";
+
     /** The assignment of partitions to nodes. */
     static final String ASSIGNMENT = ROOT + "/assignment";
 

@@ -9,7 +9,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.headrace.security.AccessControl;
 import io.headrace.security.AccessOptions;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.AuditEvent;
 import io.headrace.security.Level;
 import io.headrace.security.Principal;
@@ -38,14 +38,14 @@ public final class TestAccess implements AutoCloseable {
     /** The recorded audit events. */
     public final Queue<AuditEvent> auditEvents = new ConcurrentLinkedQueue<>();
 
-    private final AccountFile accounts;
+    private final AccountEditor accounts;
     private final Path quotas;
     private final Path keys;
     private final AtomicLong clockOffsetMillis = new AtomicLong();
     public final AccessControl control;
 
     public TestAccess(Path directory) {
-        accounts = new AccountFile(directory.resolve("accounts"), 1);
+        accounts = new AccountEditor(directory.resolve("accounts"), 1);
         quotas = directory.resolve("quotas");
         keys = directory.resolve("keys");
         try {

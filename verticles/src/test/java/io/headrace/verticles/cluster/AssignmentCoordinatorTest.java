@@ -255,11 +255,12 @@ final class AssignmentCoordinatorTest {
             int version;
             do {
                 version = stored.version();
-                AssignmentPlanner.targets(new ClusterPartitions(names, List.of()), view()).forEach((partition, node) -> {
-                    if (!node.equals(owners.put(partition, node))) {
-                        moved.add(partition);
-                    }
-                });
+                AssignmentPlanner.targets(new ClusterPartitions(names, List.of()), view())
+                        .forEach((partition, node) -> {
+                            if (!node.equals(owners.put(partition, node))) {
+                                moved.add(partition);
+                            }
+                        });
                 coordinator.onViewChanged(view());
             } while (version != stored.version());
         }

@@ -113,7 +113,8 @@ final class ClusterFormatsTest {
     @Test
     void detectsNodeWithSomeRoles() {
         assertThat(NodeInfo.lacksRoles(NODE.toJson())).isFalse();
-        assertThat(NodeInfo.lacksRoles(NODE.toJson().put("roles", JsonArray.of("store", "gateway")))).isTrue();
+        assertThat(NodeInfo.lacksRoles(NODE.toJson().put("roles", JsonArray.of("store", "gateway"))))
+                .isTrue();
     }
 
     @Test

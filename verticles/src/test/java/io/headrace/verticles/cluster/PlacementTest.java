@@ -98,7 +98,8 @@ final class PlacementTest {
     private static Map<String, String> targets(List<String> partitions, List<NodeInfo> nodes) {
         Map<String, NodeInfo> byId = new HashMap<>();
         nodes.forEach(node -> byId.put(node.id(), node));
-        return AssignmentPlanner.targets(new ClusterPartitions(partitions, List.of()), new ClusterView(1, byId, Map.of()));
+        return AssignmentPlanner.targets(
+                new ClusterPartitions(partitions, List.of()), new ClusterView(1, byId, Map.of()));
     }
 
     @Test

@@ -57,7 +57,7 @@ final class SourceNodeOutageIT {
                 .withQuorums("1/1/1")
                 .withoutHazelcast()
                 .with("session-timeout", "20s");
-        try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory);
+        try (ProcessCluster cluster = ProcessCluster.startWithSeparateRoles(spec, 2, directory, directory);
                 SharedClient shared = SharedClient.of(
                         ConnectionOptions.of(cluster.controller().toString()))) {
             cluster.command("rebalance");

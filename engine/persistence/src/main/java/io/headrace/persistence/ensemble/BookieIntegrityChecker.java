@@ -59,7 +59,7 @@ final class BookieIntegrityChecker {
 
     private volatile boolean isStopping;
     private volatile boolean hasFailed;
-    private BookieRecord recorded;
+    private volatile BookieRecord recorded;
     private int pruneAt = PRUNE_STEP;
 
     private interface Task {
@@ -150,6 +150,14 @@ final class BookieIntegrityChecker {
             rollback.write(current);
             recorded = current;
         }
+    }
+
+    /** Returns whether ledgers remain whose verification has no result yet. Thread-safe. */
+    boolean isVerifying() {
+        BookieRecord current = recorded;
+        return storage.unverified().stream()
+                .anyMatch(ledger -> !current.incomplete().contains(ledger)
+                        && !current.unconfirmed().contains(ledger));
     }
 
     private BookieRecord snapshot(boolean isFinal) {

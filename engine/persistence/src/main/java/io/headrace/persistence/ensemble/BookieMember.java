@@ -16,6 +16,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannelConfig;
 import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -76,6 +77,16 @@ public final class BookieMember implements AutoCloseable {
      * @throws EnsembleException if startup fails, with a single-line message that includes the remedy
      */
     public static BookieMember start(BookieOptions options, Consumer<String> onFailure) throws InterruptedException {
+        return start(options, PlatformDependent.maxDirectMemory(), onFailure);
+    }
+
+    /**
+     * Like {@link #start(BookieOptions, Consumer)}, for a bookie that shares its process.
+     *
+     * @param directBytes the direct memory from which the bookie derives its cache sizes and thread counts
+     */
+    public static BookieMember start(BookieOptions options, long directBytes, Consumer<String> onFailure)
+            throws InterruptedException {
         validate(options);
         FileChannel lock = lock(options.directory());
         BookieMember member = new BookieMember();
@@ -83,7 +94,7 @@ public final class BookieMember implements AutoCloseable {
         try {
             PortAvailabilityCheck.check("the bookie", options.host(), options.port());
             checkFreeSpace(options.directory());
-            member.startServer(options, failure -> {
+            member.startServer(options, directBytes, failure -> {
                 if (!member.isClosing) {
                     onFailure.accept(failure);
                 }
@@ -166,8 +177,8 @@ public final class BookieMember implements AutoCloseable {
         }
     }
 
-    private void startServer(BookieOptions options, Consumer<String> onFailure) throws Exception {
-        ServerConfiguration conf = BookieSettings.of(options);
+    private void startServer(BookieOptions options, long directBytes, Consumer<String> onFailure) throws Exception {
+        ServerConfiguration conf = BookieSettings.of(options, directBytes);
         conf.setBookieId("bookie-" + readOrCreateName(options.directory()));
         BookieCookieManager cookies = new BookieCookieManager(conf, options.directory());
         BookieLease lease = new BookieLease(
@@ -194,8 +205,8 @@ public final class BookieMember implements AutoCloseable {
         DiskProbe disk = DiskProbe.start(options.directory());
         shutdownActions.push(disk::close);
         BookieConnectionHooks.install(bookie, requests -> initializeConnection(requests, lease, disk));
-        reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk);
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
+        reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk, integrity);
         shutdownActions.push(() -> integrity.stop(() -> {
             boolean wasRunning = bookie.isRunning();
             components.close();
@@ -231,7 +242,12 @@ public final class BookieMember implements AutoCloseable {
     }
 
     private static BookieReport report(
-            String id, Optional<String> zone, Bookie bookie, BookieLease lease, DiskProbe disk) {
+            String id,
+            Optional<String> zone,
+            Bookie bookie,
+            BookieLease lease,
+            DiskProbe disk,
+            BookieIntegrityChecker integrity) {
         var storage = (GuardedLedgerStorage) bookie.getLedgerStorage();
         int unverified = storage.unverified().size();
         List<String> problems = new ArrayList<>();
@@ -246,7 +262,14 @@ public final class BookieMember implements AutoCloseable {
             problems.add("ledgers not verified yet: " + unverified);
         }
         return new BookieReport(
-                id, zone, problems, disk.latencyMillis(), unverified, storage.addedEntries(), storage.addedBytes());
+                id,
+                zone,
+                problems,
+                disk.latencyMillis(),
+                unverified,
+                integrity.isVerifying(),
+                storage.addedEntries(),
+                storage.addedBytes());
     }
 
     private static EmbeddedServer build(ServerConfiguration conf, BookieOptions options) throws Exception {

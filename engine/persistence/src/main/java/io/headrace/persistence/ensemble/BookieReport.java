@@ -10,6 +10,7 @@ import java.util.Optional;
  * @param problems the reasons why the bookie is not ready; empty if it is
  * @param syncMillis the latency of the disk
  * @param unverifiedLedgers the number of ledgers that have not been verified since startup
+ * @param isVerifying whether the verification of some of them has no result yet
  * @param addedEntries the number of entries stored since startup
  * @param addedBytes their total size
  */
@@ -19,5 +20,6 @@ public record BookieReport(
         List<String> problems,
         long syncMillis,
         int unverifiedLedgers,
+        boolean isVerifying,
         long addedEntries,
         long addedBytes) {}

@@ -2,7 +2,6 @@
 package io.headrace.persistence.ensemble;
 
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
-import io.netty.util.internal.PlatformDependent;
 
 /** Derives a bookie's thread pool and cache sizes from its CPUs, direct memory limit and disk size. */
 record BookieResources(int processors, long directBytes, long diskBytes) {
@@ -13,11 +12,6 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
 
     /** Each thread allocates network buffers from its own arena in direct memory. */
     private static final long DIRECT_BYTES_PER_THREAD = 256 * MIB;
-
-    static BookieResources ofThisProcess(long diskBytes) {
-        return new BookieResources(
-                Runtime.getRuntime().availableProcessors(), PlatformDependent.maxDirectMemory(), diskBytes);
-    }
 
     /** Returns the size of each thread pool. There are three pools, and the machine often also runs a node. */
     int threads() {

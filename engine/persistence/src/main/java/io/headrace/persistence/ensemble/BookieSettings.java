@@ -40,7 +40,7 @@ final class BookieSettings {
 
     private BookieSettings() {}
 
-    static ServerConfiguration of(BookieOptions options) throws IOException {
+    static ServerConfiguration of(BookieOptions options, long directBytes) throws IOException {
         ServerConfiguration conf = new ServerConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + LEDGERS_PATH);
         conf.setZkTimeout((int) options.timeout().toMillis());
@@ -53,7 +53,8 @@ final class BookieSettings {
         configureNetwork(conf, options);
         configureJournal(conf);
         long diskBytes = Files.getFileStore(options.directory()).getTotalSpace();
-        BookieResources resources = BookieResources.ofThisProcess(diskBytes);
+        BookieResources resources =
+                new BookieResources(Runtime.getRuntime().availableProcessors(), directBytes, diskBytes);
         configureStorage(conf, resources);
         configureDiskThresholds(conf, diskBytes);
         configureThreads(conf, resources.threads());

@@ -32,10 +32,10 @@ final class ZooKeeperIdentityCheck {
      */
     static void verifyAddress(int id, InetSocketAddress election) {
         String remedy =
-                ". If this machine is a clone, correct --id or move the address to it after stopping the original";
+                ". If this machine is a clone, correct --member-id or move the address to it after stopping the original";
         if (election.isUnresolved()) {
             throw new EnsembleException("host " + election.getHostString() + " of ZooKeeper server " + id
-                    + " cannot be resolved on this machine; check the host name in --servers");
+                    + " cannot be resolved on this machine; check the host name in --members");
         }
         try {
             PortAvailabilityCheck.check("ZooKeeper server " + id, election.getAddress(), election.getPort());
@@ -59,7 +59,7 @@ final class ZooKeeperIdentityCheck {
         if (!recorded.equals(member)) {
             throw new EnsembleException(
                     "the data in " + directory + " belongs to " + recorded + ", but this is " + member
-                            + "; correct --id and --servers. If the server has moved and its original is stopped permanently, delete "
+                            + "; correct --members. If the server has moved and its original is stopped permanently, delete "
                             + file);
         }
     }

@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -23,9 +24,10 @@ import org.apache.zookeeper.server.quorum.Learner;
 import org.apache.zookeeper.server.quorum.LearnerHandler;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
+import org.slf4j.MDC;
 
 /**
- * Runs a ZooKeeper server in a dedicated process. Every write is synced to disk before it is acknowledged (ZooKeeper's
+ * Runs a ZooKeeper server in this process. Every write is synced to disk before it is acknowledged (ZooKeeper's
  * default). The server runs until the process exits, which is safe at any time.
  */
 public final class ZooKeeperMember {
@@ -94,6 +96,10 @@ public final class ZooKeeperMember {
         QuorumPeerConfig config = new QuorumPeerConfig();
         try {
             Files.createDirectories(directory);
+            // The data includes the cluster's password hashes and signing keys.
+            if (Files.getOwner(directory).getName().equals(System.getProperty("user.name"))) {
+                Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+            }
             Files.writeString(directory.resolve("myid"), id + "\n", StandardCharsets.UTF_8);
             config.parseProperties(properties);
             electionAddress(config).ifPresent(address -> ZooKeeperIdentityCheck.verifyAddress(id, address));
@@ -102,6 +108,8 @@ public final class ZooKeeperMember {
         } catch (IOException | QuorumPeerConfig.ConfigException e) {
             throw new EnsembleException("failed to start ZooKeeper in " + directory + ": " + e.getMessage(), e);
         }
+        // The parser has put the ID into the log context of this thread, which goes on to start other roles.
+        MDC.remove("myid");
         // Purge old snapshots and logs. ZooKeeper starts this task automatically only when it is configured from a
         // file.
         new DatadirCleanupManager(
@@ -114,6 +122,12 @@ public final class ZooKeeperMember {
         thread.start();
         awaitListening(thread, host, port);
         electionAddress(config).ifPresent(address -> watchForReplacement(address, onFailure));
+    }
+
+    /** Returns whether a server has ever started in the directory. */
+    public static boolean hasData(Path directory) {
+        String[] files = directory.resolve("version-2").toFile().list();
+        return files != null && files.length > 0;
     }
 
     private static Optional<InetSocketAddress> electionAddress(QuorumPeerConfig config) {

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -19,13 +20,13 @@ public record ClusterSpec(Map<String, String> deviations) {
     public static final List<String> PORTS =
             List.of("controller-port", "store-port", "http-port", "bus-port", "hazelcast-port");
 
-    private static final int DEFAULT_ENSEMBLE_SIZE = 3;
+    private static final int DEFAULT_ENSEMBLE_SIZE = 2;
 
     public ClusterSpec {
         deviations = Map.copyOf(deviations);
     }
 
-    /** Returns the defaults on a machine with six CPUs: 272 partitions, 3/3/2, Hazelcast and three event loops. */
+    /** Returns the defaults on a machine with six CPUs: 27 partitions, 2/2/2, Hazelcast and three event loops. */
     public static ClusterSpec defaults() {
         return new ClusterSpec(Map.of("event-loops", "3"));
     }
@@ -66,6 +67,13 @@ public record ClusterSpec(Map<String, String> deviations) {
         PORTS.forEach(port -> settings.put(port, Integer.toString(TestPorts.next())));
         settings.putAll(deviations);
         return settings;
+    }
+
+    /** Returns a value for the setting {@code members}, in which each of the hosts has free ports. */
+    public static String members(List<String> hosts) {
+        return hosts.stream()
+                .map(host -> host + ":" + TestPorts.next() + ":" + TestPorts.next() + ":" + TestPorts.next())
+                .collect(Collectors.joining(","));
     }
 
     /** Converts settings to command-line options. */

@@ -5,79 +5,99 @@ import io.headrace.testkit.net.TestPorts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** Runs a {@link ClusterSpec} from the packaged distribution: one ZooKeeper server, the required bookies, and nodes. */
+/** Runs a {@link ClusterSpec} from the packaged distribution. Its nodes are named {@code node-0}, {@code node-1} and so on. */
 public final class ProcessCluster implements AutoCloseable {
+    private static final String LOOPBACK = "127.0.0.1";
+    private static final int MEMBERS = 3;
+
     private final ClusterSpec spec;
     private final Path data;
     private final Path logs;
-    private final int zooKeeperPort = TestPorts.next();
+    private final String members;
     private final List<ServerProcess> storage = new ArrayList<>();
     private final List<ServerProcess> nodes = new ArrayList<>();
     private final List<Map<String, String>> nodeSettings = new ArrayList<>();
 
-    private ProcessCluster(ClusterSpec spec, Path data, Path logs) {
+    private ProcessCluster(ClusterSpec spec, int memberCount, Path data, Path logs) {
         this.spec = spec;
         this.data = data;
         this.logs = logs;
+        this.members = ClusterSpec.members(Collections.nCopies(memberCount, LOOPBACK));
     }
 
-    /** Starts a cluster and waits until it is ready. Its nodes are named {@code node-0}, {@code node-1} and so on. */
-    public static ProcessCluster start(ClusterSpec spec, int nodeCount, Path data, Path logs) {
-        ProcessCluster cluster = new ProcessCluster(spec, data, logs);
+    /** Starts three members, each with ZooKeeper, a bookie and a node in one process, and waits until they are ready. */
+    public static ProcessCluster start(ClusterSpec spec, Path data, Path logs) {
+        ProcessCluster cluster = new ProcessCluster(spec, MEMBERS, data, logs);
+        return cluster.startAll(() -> IntStream.range(0, MEMBERS).forEach(i -> cluster.addMachine(i + 1)));
+    }
+
+    /**
+     * Starts nodes beside one process with ZooKeeper and a bookie, and waits until they are ready. This costs less, and
+     * any node can stay down. The specification must have the quorums 1/1/1.
+     */
+    public static ProcessCluster startWithSeparateRoles(ClusterSpec spec, int nodeCount, Path data, Path logs) {
+        ProcessCluster cluster = new ProcessCluster(spec, 1, data, logs);
+        return cluster.startAll(() -> {
+            Map<String, String> settings = cluster.memberSettings("storage", 1);
+            settings.putAll(Map.of("roles", "zookeeper,bookie", "bookie-http-port", "0"));
+            cluster.storage.add(cluster.launch(settings));
+            cluster.storage.get(0).awaitReady();
+            for (int i = 0; i < nodeCount; i++) {
+                cluster.addNode(spec.nodeSettings("node-" + i, data, cluster.zooKeeper()));
+            }
+        });
+    }
+
+    private ProcessCluster startAll(Runnable launcher) {
         try {
-            cluster.startAll(nodeCount);
-            return cluster;
+            launcher.run();
+            nodes.forEach(ServerProcess::awaitReady);
+            return this;
         } catch (RuntimeException e) {
-            cluster.close();
+            close();
             throw e;
         }
     }
 
-    private void startAll(int nodeCount) {
-        startStorage("zookeeper", Map.of("port", Integer.toString(zooKeeperPort)));
-        for (int i = 0; i < spec.ensembleSize(); i++) {
-            startStorage(
-                    "bookie",
-                    Map.of(
-                            "port",
-                            Integer.toString(TestPorts.next()),
-                            "bookie-http-port",
-                            "0",
-                            "zookeeper",
-                            zooKeeper()));
-        }
-        for (int i = 0; i < nodeCount; i++) {
-            nodeSettings.add(spec.nodeSettings("node-" + i, data, zooKeeper()));
-            nodes.add(launch("server", nodeSettings.get(i)));
-        }
-        nodes.forEach(ServerProcess::awaitReady);
+    /** Starts a process with the cluster's member list, without waiting for it. The ID 0 adds an unlisted machine. */
+    public ServerProcess addMachine(int memberId) {
+        return addNode(memberSettings("node-" + nodes.size(), memberId));
     }
 
-    private void startStorage(String command, Map<String, String> addresses) {
-        Map<String, String> settings = new HashMap<>(spec.deviations());
-        settings.keySet().retainAll(List.of("security", "cluster-certificate"));
-        settings.putAll(addresses);
-        settings.put("data", data.resolve(command + "-" + storage.size()).toString());
-        ServerProcess process = launch(command, settings);
-        storage.add(process);
-        process.awaitReady();
+    private Map<String, String> memberSettings(String name, int memberId) {
+        Map<String, String> settings = spec.nodeSettings(name, data, "");
+        settings.put("members", members);
+        settings.put("member-id", Integer.toString(memberId));
+        settings.put("bookie-port", Integer.toString(TestPorts.next()));
+        return settings;
     }
 
-    private ServerProcess launch(String command, Map<String, String> settings) {
-        List<String> arguments = new ArrayList<>(List.of(command));
+    private ServerProcess addNode(Map<String, String> settings) {
+        nodeSettings.add(settings);
+        nodes.add(launch(settings));
+        return nodes.get(nodes.size() - 1);
+    }
+
+    private ServerProcess launch(Map<String, String> settings) {
+        List<String> arguments = new ArrayList<>(List.of("server"));
         arguments.addAll(ClusterSpec.toOptions(settings));
-        // The C2 compiler pays off only for password hashing.
-        String javaOptions = "-Xms64m -Xmx512m" + (settings.containsKey("security") ? "" : " -XX:TieredStopAtLevel=1");
-        return ServerProcess.start(javaOptions, logs, arguments.toArray(String[]::new));
+        return ServerProcess.start("-Xms64m -Xmx512m", logs, arguments.toArray(String[]::new));
     }
 
-    private String zooKeeper() {
-        return "127.0.0.1:" + zooKeeperPort;
+    /** Returns the ZooKeeper connect string. */
+    public String zooKeeper() {
+        return members.replaceAll(":[0-9]+:[0-9]+(,|$)", "$1");
+    }
+
+    /** Returns the settings with which a node's process next starts. The caller may change them. */
+    public Map<String, String> settingsOf(int node) {
+        return nodeSettings.get(node);
     }
 
     /** Returns a plaintext URI that lists all controllers. */
@@ -94,19 +114,25 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Restarts nodes that were killed, with the same data and ports, and waits until they are ready. */
     public void restart(int... killed) {
-        for (int node : killed) {
-            nodes.set(node, launch("server", nodeSettings.get(node)));
-        }
-        for (int node : killed) {
-            nodes.get(node).awaitReady();
-        }
+        IntStream.of(killed).forEach(this::relaunch);
+        IntStream.of(killed).forEach(node -> nodes.get(node).awaitReady());
+    }
+
+    /** Like {@link #restart}, but does not wait. */
+    public ServerProcess relaunch(int node) {
+        nodes.set(node, launch(nodeSettings.get(node)));
+        return nodes.get(node);
     }
 
     /** Runs a subcommand of {@code headrace cluster}, which must succeed, and returns its output. */
-    public String command(String name) throws InterruptedException {
-        try (ServerProcess process = ServerProcess.start(logs, "cluster", name, "--zookeeper", zooKeeper())) {
+    public String command(String... words) throws InterruptedException {
+        List<String> arguments = new ArrayList<>(List.of("cluster"));
+        arguments.addAll(List.of(words));
+        arguments.addAll(List.of("--members", members));
+        arguments.add("--cluster-certificate=" + spec.deviations().getOrDefault("cluster-certificate", ""));
+        try (ServerProcess process = ServerProcess.start(logs, arguments.toArray(String[]::new))) {
             if (process.awaitExit() != 0) {
-                throw new IllegalStateException("headrace cluster " + name + " failed:\n" + process);
+                throw new IllegalStateException("headrace " + arguments + " failed:\n" + process);
             }
             return process.output();
         }

@@ -129,6 +129,12 @@ public final class CommandRunner {
 
     private static CommandException describe(ParameterException e) {
         if (e instanceof UnmatchedArgumentException unknown) {
+            String first = unknown.getUnmatched().get(0);
+            if (e.getCommandLine().getParent() == null
+                    && List.of("bookie", "zookeeper").contains(first)) {
+                return CommandException.badUsage("the command " + first + " has been removed; use headrace server"
+                        + " --roles " + first + " with the same --data, as docs/operations/cluster.md describes");
+            }
             for (String argument : unknown.getUnmatched()) {
                 Optional<String> removed = RemovedSettings.describe(argument.replaceAll("^--|=.*", ""));
                 if (removed.isPresent()) {

@@ -2,22 +2,28 @@
 package io.headrace.server.cli;
 
 import io.headrace.security.AccessControl;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.security.Level;
-import io.headrace.server.cli.session.CommonOptions;
+import io.headrace.server.cli.session.CliHttpClient;
 import io.headrace.server.cli.session.Identity;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.settings.IoErrorMessages;
-import io.headrace.server.settings.Settings;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,48 +33,49 @@ import picocli.CommandLine.Parameters;
 /** Implements the {@code headrace user} commands. */
 @Command(
         name = "user",
-        description = "Manages users and permissions for a server with --security on. Changes take effect within two"
-                + " seconds.",
+        description = "Manages the users, permissions and quotas of a server or cluster with --security on. Changes"
+                + " take effect on all nodes within two seconds.",
         mixinStandardHelpOptions = true,
         addMethodSubcommands = false)
 final class UserCommands {
+    private static final String ACCOUNTS = "/v1/accounts";
+
     private UserCommands() {}
 
-    /** Options that locate the accounts file. */
-    static final class AccountsOptions extends CommonOptions {
-        @Option(
-                names = "--accounts",
-                paramLabel = "FILE",
-                description = "Accounts file (env: HEADRACE_ACCOUNTS). Default: ./data/security/accounts.")
-        @Nullable
-        String accounts;
+    private static String resourceOf(String user) {
+        return ACCOUNTS + "/" + encode(user);
+    }
 
-        private interface Action {
-            void run(AccountFile file) throws IOException;
-        }
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
 
-        private Path path() {
-            String configured = accounts == null
-                    ? console().environment().getOrDefault(Settings.ACCOUNTS.variable(), "data/security/accounts")
-                    : accounts;
-            return Path.of(configured).toAbsolutePath();
-        }
-
-        private void withAccounts(Action action) {
-            Path path = path();
-            try {
-                action.run(new AccountFile(path));
-            } catch (IOException e) {
-                throw CommandException.failed("cannot update " + path + ": " + IoErrorMessages.describe(e));
-            } catch (IllegalArgumentException e) {
-                throw CommandException.failed(String.valueOf(e.getMessage()));
+    /** Returns the permissions of each user, in the order in which they apply. */
+    private static Map<String, String> users(AccountOptions target) {
+        Map<String, String> users = new LinkedHashMap<>();
+        Optional<CliHttpClient> server = target.server();
+        if (server.isPresent()) {
+            JsonArray accounts = server.get().send("GET", ACCOUNTS, null).getJsonArray("accounts");
+            for (int i = 0; i < accounts.size(); i++) {
+                JsonObject account = accounts.getJsonObject(i);
+                users.put(
+                        account.getString("user"),
+                        account.getJsonArray("permissions").stream()
+                                .map(String::valueOf)
+                                .collect(Collectors.joining(";")));
             }
+        } else {
+            target.withFiles(AccountEditor::parseErrors)
+                    .forEach(error -> target.console().note("headrace: " + error));
+            target.withFiles(AccountEditor::users)
+                    .forEach(user -> users.put(user.name(), user.grants().toString()));
         }
+        return users;
     }
 
     @Command(name = "add", description = "Adds a user without permissions. Prompts for the password.")
     static void add(
-            @Mixin AccountsOptions file,
+            @Mixin AccountOptions target,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--password-file",
@@ -81,12 +88,12 @@ final class UserCommands {
                             description = "Creates a user for certificate authentication only. See headrace user"
                                     + " certificate.")
                     boolean noPassword) {
-        file.withAccounts(accounts -> accounts.add(
-                user,
-                noPassword
-                        ? AccountFile.randomPassword()
-                        : Identity.readPassword(password, "Password for " + user + ": ")));
-        file.printer()
+        String secret = noPassword
+                ? AccountEditor.randomPassword()
+                : Identity.readPassword(password, "Password for " + user + ": ");
+        target.change(
+                "POST", ACCOUNTS, JsonObject.of("user", user, "password", secret), files -> files.add(user, secret));
+        target.printer()
                 .printResult(
                         new OutputRow().with("user", user),
                         "added user " + user + "; grant permissions with: headrace user grant " + user
@@ -95,7 +102,7 @@ final class UserCommands {
 
     @Command(name = "password", description = "Changes a user's password.")
     static void password(
-            @Mixin AccountsOptions file,
+            @Mixin AccountOptions target,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--password-file",
@@ -103,46 +110,60 @@ final class UserCommands {
                             paramLabel = "FILE",
                             description = "File whose first line is the password.")
                     String password) {
-        file.withAccounts(accounts ->
-                accounts.changePassword(user, Identity.readPassword(password, "New password for " + user + ": ")));
-        file.printer().printResult(new OutputRow().with("user", user), "changed password for " + user);
+        String secret = Identity.readPassword(password, "New password for " + user + ": ");
+        target.change(
+                "PUT",
+                resourceOf(user) + "/password",
+                JsonObject.of("password", secret),
+                files -> files.changePassword(user, secret));
+        target.printer().printResult(new OutputRow().with("user", user), "changed password for " + user);
     }
 
     @Command(
             name = "certificate",
             description = "Creates a client certificate for passwordless authentication, valid for two years.")
     static void certificate(
-            @Mixin AccountsOptions file,
+            @Mixin AccountOptions target,
             @Parameters(paramLabel = "USER") String user,
             @Option(
                             names = "--out",
                             paramLabel = "FILE",
                             description = "Output file for the certificate and private key. Default: ./USER.pem.")
                     @Nullable
-                    Path out) {
-        Path target = out == null ? Path.of(user + ".pem") : out;
-        file.withAccounts(accounts -> {
-            if (accounts.users().stream().noneMatch(account -> account.name().equals(user))) {
-                throw new IllegalArgumentException(
-                        "user " + user + " does not exist; create it with: headrace user add " + user);
-            }
-            if (Files.exists(target)) {
-                throw new IllegalArgumentException(
-                        target + " already exists; remove it, or choose another file with --out");
-            }
-            GeneratedCertificates.generateForUser(file.path().resolveSibling(""), user, target.toAbsolutePath());
-        });
-        file.printer()
+                    Path out,
+            @Option(
+                            names = "--directory",
+                            paramLabel = "DIR",
+                            description = "Directory of the CA for users, created on first use. Default: that of the"
+                                    + " accounts file.")
+                    @Nullable
+                    Path directory) {
+        Path file = out == null ? Path.of(user + ".pem") : out;
+        Path authority = directory == null ? target.path().resolveSibling("") : directory.toAbsolutePath();
+        if (!users(target).containsKey(user)) {
+            throw CommandException.failed(
+                    "user " + user + " does not exist; create it with: headrace user add " + user);
+        }
+        if (Files.exists(file)) {
+            throw CommandException.failed(file + " already exists; remove it, or choose another file with --out");
+        }
+        try {
+            GeneratedCertificates.generateForUser(authority, user, file.toAbsolutePath());
+        } catch (IOException e) {
+            throw CommandException.failed("cannot create a certificate with the CA in " + authority + " ("
+                    + IoErrorMessages.describe(e) + "); select its directory with --directory");
+        }
+        target.printer()
                 .printResult(
-                        new OutputRow().with("user", user).with("file", target),
-                        "created a certificate and private key for " + user + "; use them with --certificate " + target
+                        new OutputRow().with("user", user).with("file", file),
+                        "created a certificate and private key for " + user + "; use them with --certificate " + file
                                 + " (a running server accepts the certificate within seconds)");
     }
 
     @Command(name = "remove", description = "Removes a user. The user's connections are closed within seconds.")
-    static void remove(@Mixin AccountsOptions file, @Parameters(paramLabel = "USER") String user) {
-        file.withAccounts(accounts -> accounts.remove(user));
-        file.printer().printResult(new OutputRow().with("user", user), "removed user " + user);
+    static void remove(@Mixin AccountOptions target, @Parameters(paramLabel = "USER") String user) {
+        target.change("DELETE", resourceOf(user), null, files -> files.remove(user));
+        target.printer().printResult(new OutputRow().with("user", user), "removed user " + user);
     }
 
     @Command(
@@ -150,7 +171,7 @@ final class UserCommands {
             description = "Grants a permission to a user. Example: headrace user grant anna"
                     + " prn::/scope:plant/stream:raw READ")
     static void grant(
-            @Mixin AccountsOptions file,
+            @Mixin AccountOptions target,
             @Parameters(paramLabel = "USER") String user,
             @Parameters(
                             paramLabel = "RESOURCE",
@@ -162,8 +183,12 @@ final class UserCommands {
                             description = "READ to read, APPEND to add events to a stream, READ_APPEND for both, or"
                                     + " READ_UPDATE for full access.")
                     Level level) {
-        file.withAccounts(accounts -> accounts.grant(user, resource, level));
-        file.printer()
+        target.change(
+                "PUT",
+                resourceOf(user) + "/permissions",
+                JsonObject.of("resource", resource, "level", level.name()),
+                files -> files.grant(user, resource, level));
+        target.printer()
                 .printResult(
                         new OutputRow()
                                 .with("user", user)
@@ -174,12 +199,16 @@ final class UserCommands {
 
     @Command(name = "revoke", description = "Revokes a permission from a user.")
     static void revoke(
-            @Mixin AccountsOptions file,
+            @Mixin AccountOptions target,
             @Parameters(paramLabel = "USER") String user,
             @Parameters(paramLabel = "RESOURCE", description = "The resource, exactly as it was granted.")
                     String resource) {
-        file.withAccounts(accounts -> accounts.revoke(user, resource));
-        file.printer()
+        target.change(
+                "DELETE",
+                resourceOf(user) + "/permissions?resource=" + encode(resource),
+                null,
+                files -> files.revoke(user, resource));
+        target.printer()
                 .printResult(
                         new OutputRow().with("user", user).with("resource", resource),
                         "revoked permission on " + resource + " from " + user);
@@ -218,35 +247,72 @@ final class UserCommands {
                     + " key remain valid until they expire, so clients are not affected. Do not rotate"
                     + " twice within token-ttl.")
     static void renewKey(
-            @Mixin CommonOptions common,
+            @Mixin AccountOptions target,
             @Option(
                             names = "--signing-keys",
-                            defaultValue = "data/security/signing-keys",
                             paramLabel = "FILE",
-                            description = "Signing keys file. Default: ./data/security/signing-keys.")
+                            description =
+                                    "Edits this file instead of contacting a server. Default: signing-keys next to"
+                                            + " the accounts file.")
+                    @Nullable
                     Path keys) {
-        try {
-            AccessControl.rotate(keys.toAbsolutePath());
-        } catch (IOException e) {
-            throw CommandException.failed("cannot update " + keys + ": " + IoErrorMessages.describe(e));
+        if (keys == null) {
+            target.change("POST", "/v1/signing-keys", new JsonObject(), AccountEditor::rotateSigningKey);
+        } else {
+            try {
+                AccessControl.rotate(keys.toAbsolutePath());
+            } catch (IOException e) {
+                throw CommandException.failed("cannot update " + keys + ": " + IoErrorMessages.describe(e));
+            }
         }
-        common.printer().printResult(new OutputRow().with("file", keys), "rotated the token signing key");
+        target.printer().printResult(new OutputRow().with("rotated", true), "rotated the token signing key");
+    }
+
+    @Command(
+            name = "quota",
+            description = "Sets or removes a quota. Example: headrace user quota sensor in=20MB/s connections=50")
+    static void quota(
+            @Mixin AccountOptions target,
+            @Parameters(index = "0", paramLabel = "USER", description = "A user, token:NAME, or * for all others.")
+                    String user,
+            @Parameters(
+                            index = "1..*",
+                            arity = "1..*",
+                            paramLabel = "LIMIT",
+                            description = "in=RATE, out=RATE, connections=N or streams=N; or none to remove the quota.")
+                    List<String> words) {
+        String limits = words.equals(List.of("none")) ? "" : String.join(" ", words);
+        target.change(
+                "PUT",
+                resourceOf(user) + "/quota",
+                JsonObject.of("limits", limits),
+                files -> files.setQuota(user, limits));
+        target.printer()
+                .printResult(
+                        new OutputRow().with("user", user).with("quota", limits),
+                        (limits.isEmpty() ? "removed" : "set") + " the quota of " + user);
+    }
+
+    @Command(name = "quotas", description = "Lists the quotas.")
+    static void quotas(@Mixin AccountOptions target) {
+        Map<String, ?> quotas = target.server()
+                .<Map<String, ?>>map(server -> server.send("GET", ACCOUNTS, null)
+                        .getJsonObject("quotas", new JsonObject())
+                        .getMap())
+                .orElseGet(() -> target.withFiles(AccountEditor::quotas));
+        target.printer().list(toRows(quotas, "quota"), "no quotas found");
     }
 
     @Command(
             name = "list",
             description = "Lists users and their permissions. The first permission that matches a resource applies.")
-    static void list(@Mixin AccountsOptions file) {
-        file.withAccounts(accounts -> {
-            accounts.parseErrors().forEach(error -> file.console().note("headrace: " + error));
-            file.printer()
-                    .list(
-                            accounts.users().stream()
-                                    .map(user -> new OutputRow()
-                                            .with("user", user.name())
-                                            .with("permissions", user.grants().toString()))
-                                    .toList(),
-                            "no users found");
-        });
+    static void list(@Mixin AccountOptions target) {
+        target.printer().list(toRows(users(target), "permissions"), "no users found");
+    }
+
+    private static List<OutputRow> toRows(Map<String, ?> byUser, String column) {
+        return byUser.entrySet().stream()
+                .map(entry -> new OutputRow().with("user", entry.getKey()).with(column, entry.getValue()))
+                .toList();
     }
 }

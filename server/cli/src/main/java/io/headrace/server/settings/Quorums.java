@@ -28,7 +28,13 @@ public record Quorums(int ensemble, int write, int ack) {
         return ensemble + "/" + write + "/" + ack;
     }
 
-    static Quorums parse(String text) {
+    /** Returns the quorums with the most replicas, up to three, that keep accepting writes without one of the bookies. */
+    public static Quorums forBookies(int bookies) {
+        return bookies < 4 ? new Quorums(2, 2, 2) : new Quorums(3, 3, 2);
+    }
+
+    /** @throws IllegalArgumentException if the text is not of the form {@code 3/3/2} */
+    public static Quorums parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
             throw new IllegalArgumentException();

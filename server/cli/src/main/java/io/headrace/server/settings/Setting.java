@@ -333,21 +333,21 @@ public record Setting<T>(
                 .orElseThrow(IllegalArgumentException::new));
     }
 
-    /** Creates a setting for a non-empty set of enum constants. */
+    /** Creates a setting for a set of enum constants, which is empty by default. */
     static <E extends Enum<E>> Setting<Set<E>> choices(String name, Class<E> type, String description) {
         List<E> all = List.of(type.getEnumConstants());
         String names = all.stream().map(Setting::lowerCase).collect(Collectors.joining(","));
-        return new Setting<>(
-                name, "NAMES", names, "a comma-separated list of one or more of " + names, description, text -> {
-                    Set<E> chosen = EnumSet.noneOf(type);
-                    for (String part : text.split(",", -1)) {
-                        chosen.add(all.stream()
-                                .filter(constant -> lowerCase(constant).equals(part.strip()))
-                                .findFirst()
-                                .orElseThrow(IllegalArgumentException::new));
-                    }
-                    return chosen;
-                });
+        String allowed = "a comma-separated list of one or more of " + names + ", or empty";
+        return new Setting<>(name, "NAMES", "", allowed, description, text -> {
+            Set<E> chosen = EnumSet.noneOf(type);
+            for (String part : text.isEmpty() ? new String[0] : text.split(",", -1)) {
+                chosen.add(all.stream()
+                        .filter(constant -> lowerCase(constant).equals(part.strip()))
+                        .findFirst()
+                        .orElseThrow(IllegalArgumentException::new));
+            }
+            return chosen;
+        });
     }
 
     private static String lowerCase(Enum<?> choice) {

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -114,15 +115,20 @@ public final class Settings {
             "accounts",
             "With security=on or proxy: file with users, passwords and permissions in Pravega's format, managed"
                     + " with headrace user. Defaults to security/accounts in the data directory, created on first"
-                    + " start with an administrator account. Cluster nodes need identical copies and default to"
-                    + " accounts next to cluster-certificate.");
+                    + " start with an administrator account. A cluster imports it at its first start, by default"
+                    + " from accounts next to cluster-certificate.");
 
     public static final Setting<Optional<Path>> SIGNING_KEYS = Setting.file(
             "signing-keys",
             "With security=on or proxy: file with the keys that sign segment store tokens, one per line, newest"
                     + " first. Defaults to security/signing-keys in the data directory, created on first start."
-                    + " Cluster nodes need identical copies and default to signing-keys next to"
+                    + " A cluster imports it at its first start, by default from signing-keys next to"
                     + " cluster-certificate.");
+
+    public static final Setting<Optional<Path>> QUOTAS = Setting.file(
+            "quotas",
+            "With security=on or proxy: optional file with the quotas, managed with headrace user quota. Defaults"
+                    + " to quotas next to the accounts file. A cluster imports it at its first start.");
 
     public static final Setting<Duration> TOKEN_TTL = Setting.duration(
                     "token-ttl",
@@ -246,15 +252,16 @@ public final class Settings {
             "segments-partitions",
             1,
             1024,
-            "Number of partitions that store segments. Cannot be changed after the first start. Defaults to 256"
-                    + " for a cluster, 16 for a local cluster and 4 for a standalone server.");
+            "Number of partitions that store segments. Cannot be changed after the first start. Defaults to 4 for a"
+                    + " standalone server, and to 24 for a cluster, which suits up to eight nodes. For more, choose"
+                    + " three per node of the largest planned size.");
 
     public static final Setting<Optional<Integer>> STREAMS_PARTITIONS = Setting.optionalNumber(
             "streams-partitions",
             1,
             64,
             "Number of partitions that store scopes and streams. Cannot be changed after the first start."
-                    + " Defaults to 16 for a cluster, and 1 for a local cluster or a standalone server.");
+                    + " Defaults to 3 for a cluster and 1 for a standalone server.");
 
     public static final Setting<Optional<Integer>> EVENT_LOOPS = Setting.optionalNumber(
             "event-loops",
@@ -394,11 +401,46 @@ public final class Settings {
             "Speed-up factor for auto-scaling. All auto-scaling durations are divided by this value."
                     + " Intended for tests and demos.");
 
+    public static final Setting<List<EnsembleMember>> MEMBERS = new Setting<>(
+            "members",
+            "HOSTS",
+            "",
+            "host names such as m1,m2,m3, each optionally with its ZooKeeper ports as in m1:2181:2888:3888, or empty",
+            "Cluster only: the machines that run ZooKeeper, in the same order on all machines. Further machines"
+                    + " join with the same list. Changes the defaults of host, advertised-host and node to this"
+                    + " machine's address and name.",
+            EnsembleMember::parseList);
+
+    public static final Setting<Optional<Integer>> MEMBER_ID = Setting.optionalNumber(
+            "member-id",
+            0,
+            EnsembleMember.MAX_MEMBERS,
+            "Cluster only: the position of this process in members, from 1, or 0 if it is not listed. Needed only"
+                    + " if several processes share a machine.");
+
+    /** A part of a cluster that a process can run, in start order. */
+    public enum Role {
+        ZOOKEEPER,
+        BOOKIE,
+        NODE;
+
+        /** Returns the name in settings, which is also that of the role's subdirectory. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public static final Setting<Set<Role>> ROLES = Setting.choices(
+            "roles",
+            Role.class,
+            "Cluster only: the parts that this process runs. Defaults to all three on a machine in members, to"
+                    + " bookie and node on any other, and to node with zookeeper.");
+
     public static final Setting<Optional<String>> ZOOKEEPER = Setting.text(
             "zookeeper",
             "HOSTS",
             "addresses such as zk1:2181,zk2:2181,zk3:2181",
-            "Cluster only: ZooKeeper ensemble that nodes use to discover each other and the bookies.");
+            "Cluster only: an existing ZooKeeper ensemble to use instead of members.");
 
     public static final Setting<Optional<String>> NODE = new Setting<>(
             "node",
@@ -442,16 +484,20 @@ public final class Settings {
             "Cluster only: time without an older node after which an upgraded cluster enables new stored formats and"
                     + " features. Older nodes can then no longer start. Use the same value on all nodes.");
 
-    public static final Setting<Quorums> BOOKIES = new Setting<>(
+    public static final Setting<Optional<Quorums>> BOOKIES = new Setting<>(
             "bookies",
             "E/W/A",
-            "3/3/2",
+            "",
             "three numbers: bookies per ledger, replicas per entry, and replicas that must be synced"
-                    + " before a write is acknowledged",
+                    + " before a write is acknowledged; or empty",
             "Cluster only: BookKeeper ensemble size, write quorum and ack quorum for the log. To"
-                    + " tolerate the loss of a bookie, run at least one more bookie than the ensemble size. With"
-                    + " three bookies, use 2/2/2.",
-            Quorums::parse);
+                    + " tolerate the loss of a bookie, run at least one more bookie than the ensemble size. The"
+                    + " cluster stores the value. A new cluster defaults to 2/2/2, or to 3/3/2 with four or more"
+                    + " bookies.",
+            text -> text.isEmpty() ? Optional.empty() : Optional.of(Quorums.parse(text)));
+
+    public static final Setting<Integer> BOOKIE_PORT =
+            Setting.number("bookie-port", "PORT", 1, 65_535, 3181, "Bookies only: port for nodes and other bookies.");
 
     public static final Setting<Duration> BOOKIE_TIMEOUT = Setting.duration(
             "bookie-timeout",
@@ -464,7 +510,8 @@ public final class Settings {
     public static final Setting<Integer> BOOKIE_HTTP_PORT = Setting.port(
             "bookie-http-port",
             3180,
-            "Bookies only: port for /health and /metrics. If the default is in use, the bookie selects a free port.");
+            "Bookies without a node in the same process: port for /health and /metrics. If the default is in use,"
+                    + " the bookie selects a free port.");
 
     public static final Setting<HostZones> ZONE = new Setting<>(
             "zone",
@@ -494,7 +541,7 @@ public final class Settings {
             Duration.ofSeconds(5),
             "Cluster only: ZooKeeper session timeout. If a node is unresponsive for this long, its"
                     + " partitions fail over to other nodes. ZooKeeper limits the value, to 2 to 20 s"
-                    + " with headrace zookeeper.");
+                    + " with the bundled servers.");
 
     public static final Setting<Integer> BUS_PORT =
             Setting.port("bus-port", 5702, "Cluster only: port for the inter-node event bus.");
@@ -508,8 +555,8 @@ public final class Settings {
             "internal-host",
             "HOST",
             "a host name or IP address that other nodes can reach",
-            "Cluster only: host at which other nodes reach store-port and http-port directly, if the advertised"
-                    + " addresses belong to a load balancer. The certificate does not need to list it.");
+            "Cluster only: host at which other nodes reach store-port, http-port and bookie-port directly, if the"
+                    + " advertised addresses belong to a load balancer. The certificate does not need to list it.");
 
     /** How the event bus locates its members. */
     public enum ClusterManager {
@@ -568,6 +615,7 @@ public final class Settings {
             SECURITY,
             ACCOUNTS,
             SIGNING_KEYS,
+            QUOTAS,
             TOKEN_TTL,
             READER_PERMISSION,
             TLS_CERTIFICATE,
@@ -604,6 +652,9 @@ public final class Settings {
             TRANSACTION_MAX_LIFETIME,
             TRANSACTION_LEASE,
             SCALING_SPEEDUP,
+            MEMBERS,
+            MEMBER_ID,
+            ROLES,
             ZOOKEEPER,
             NODE,
             WEIGHT,
@@ -611,6 +662,7 @@ public final class Settings {
             BALANCE_INTERVAL,
             FORMAT_UPGRADE_DELAY,
             BOOKIES,
+            BOOKIE_PORT,
             BOOKIE_TIMEOUT,
             BOOKIE_HTTP_PORT,
             ZONE,
@@ -629,6 +681,9 @@ public final class Settings {
 
     /** Settings that apply only to clusters. */
     public static final List<Setting<?>> CLUSTER_ONLY = List.of(
+            MEMBERS,
+            MEMBER_ID,
+            ROLES,
             ZOOKEEPER,
             NODE,
             WEIGHT,
@@ -636,6 +691,7 @@ public final class Settings {
             BALANCE_INTERVAL,
             FORMAT_UPGRADE_DELAY,
             BOOKIES,
+            BOOKIE_PORT,
             BOOKIE_TIMEOUT,
             BOOKIE_HTTP_PORT,
             ZONE,
@@ -721,6 +777,34 @@ public final class Settings {
     /** Returns a copy with another clock or other internal intervals. */
     public Settings withTiming(ServerTiming newTiming) {
         return new Settings(values, environment, newTiming);
+    }
+
+    /**
+     * Returns a copy with another value for one setting.
+     *
+     * @throws SettingsException if the value is invalid
+     */
+    public Settings with(Setting<?> setting, String text) {
+        Map<Setting<?>, Value> changed = new HashMap<>(values);
+        changed.put(setting, new Value(setting.parse(text, "--" + setting.name()), text, false));
+        return new Settings(changed, environment, timing);
+    }
+
+    /** Returns the ZooKeeper connect string of a cluster, or empty for a standalone server. */
+    public Optional<String> zooKeeper() {
+        return get(ZOOKEEPER).or(() -> Optional.of(EnsembleMember.connectString(get(MEMBERS)))
+                .filter(text -> !text.isEmpty()));
+    }
+
+    /**
+     * Returns the ZooKeeper connect string.
+     *
+     * @throws SettingsException if the settings name no cluster
+     */
+    public String requireZooKeeper() {
+        return zooKeeper()
+                .orElseThrow(() -> new SettingsException(
+                        "no cluster is specified: set --members HOST,... or --zookeeper HOST:PORT,..."));
     }
 
     public ServerTiming timing() {

@@ -21,7 +21,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
@@ -65,7 +65,7 @@ final class SecuredConsumerTest {
                         "on"),
                 Map.of(),
                 null));
-        AccountFile accounts = new AccountFile(directory.resolve("security/accounts"), 1);
+        AccountEditor accounts = new AccountEditor(directory.resolve("security/accounts"), 1);
         accounts.add("app", "app");
         accounts.grant("app", "prn::/scope:s", Level.READ);
         accounts.grant("app", "prn::/scope:s/reader-group:g", Level.READ);

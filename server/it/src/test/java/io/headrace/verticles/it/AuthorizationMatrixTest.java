@@ -26,7 +26,7 @@ import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.WriterOptions;
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.security.Operation;
 import io.headrace.server.Server;
@@ -106,7 +106,7 @@ final class AuthorizationMatrixTest {
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
         Path accountsFile = directory.resolve("accounts");
-        AccountFile accounts = new AccountFile(accountsFile, 1);
+        AccountEditor accounts = new AccountEditor(accountsFile, 1);
         for (Role role : ROLES) {
             accounts.add(role.name, role.name);
             for (String resource : role.resources) {

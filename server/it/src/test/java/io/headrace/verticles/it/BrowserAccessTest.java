@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.bridge.protocol.SocketOp;
 import io.headrace.client.Credentials;
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
@@ -60,7 +60,7 @@ final class BrowserAccessTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     private Server<ServerAddresses> server;
-    private AccountFile accounts;
+    private AccountEditor accounts;
     private Path auditLog;
 
     /** Opened first, so that its timeout elapses while other tests run. */
@@ -69,7 +69,7 @@ final class BrowserAccessTest {
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
         auditLog = directory.resolve("audit.log");
-        accounts = new AccountFile(directory.resolve("accounts"), 1);
+        accounts = new AccountEditor(directory.resolve("accounts"), 1);
         for (String user : List.of("admin", "backend", "limited", "site", "slow")) {
             accounts.add(user, user);
             accounts.grant(user, "prn::*", Level.READ_UPDATE);

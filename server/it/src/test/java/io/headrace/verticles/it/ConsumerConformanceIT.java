@@ -75,7 +75,7 @@ final class ConsumerConformanceIT {
     @BeforeEach
     void start() throws Exception {
         OpenIdProvider provider = closeLater(new OpenIdProvider("key"));
-        cluster = closeLater(ProcessCluster.start(spec(provider), 2, temporary, temporary));
+        cluster = closeLater(ProcessCluster.startWithSeparateRoles(spec(provider), 2, temporary, temporary));
         List<ReadyLine> nodes =
                 cluster.nodes().stream().map(ServerProcess::awaitReady).toList();
         ClientOptions options = ClientOptions.of(nodes.stream()

@@ -67,7 +67,7 @@ final class CrossOriginClusterIT {
         rules = Files.writeString(temporary.resolve("rules"), OPERATOR_RULE + GUEST_RULE);
         certificate = ClusterSecurity.prepare(temporary.resolve("security"), List.of("127.0.0.1"));
 
-        cluster = closeLater(ProcessCluster.start(spec(site), 2, temporary, temporary));
+        cluster = closeLater(ProcessCluster.startWithSeparateRoles(spec(site), 2, temporary, temporary));
         nodes = cluster.nodes();
         List<String> urls = nodes.stream()
                 .map(node -> "https://" + node.awaitReady().http())

@@ -16,7 +16,7 @@ import io.headrace.client.Credentials;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.EventPointer;
 import io.headrace.codecs.node.Endpoint;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
@@ -83,13 +83,13 @@ final class HttpAuthorizationTest {
     private Endpoint address;
     private HttpClient http;
     private WebSocketClient sockets;
-    private AccountFile accounts;
+    private AccountEditor accounts;
     private String admin;
 
     @BeforeEach
     void start() throws Exception {
         startServer();
-        accounts = new AccountFile(directory.resolve("security/accounts"), 1);
+        accounts = new AccountEditor(directory.resolve("security/accounts"), 1);
         accounts.add(READER, READER);
         accounts.grant(READER, STREAM, Level.READ);
         accounts.add(GUEST, GUEST);

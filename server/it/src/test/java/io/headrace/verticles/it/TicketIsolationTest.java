@@ -12,7 +12,7 @@ import io.headrace.client.StreamName;
 import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.StreamCursor;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.server.Server;
 import io.headrace.server.node.StandaloneServer;
@@ -75,12 +75,12 @@ final class TicketIsolationTest {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private Server<ServerAddresses> server;
-    private AccountFile accounts;
+    private AccountEditor accounts;
     private String ann;
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
-        accounts = new AccountFile(directory.resolve("accounts"), 1);
+        accounts = new AccountEditor(directory.resolve("accounts"), 1);
         for (String user : List.of("admin", "backend")) {
             accounts.add(user, user);
         }

@@ -5,7 +5,7 @@ import static io.headrace.verticles.it.TicketClient.assertOpen;
 import static io.headrace.verticles.it.TicketClient.awaitDisconnect;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
@@ -21,13 +21,13 @@ final class TicketRevocationClusterIT {
     @Test
     void endsCredentialsOnOtherNodeAndAfterFailover(@TempDir Path directory) throws Exception {
         Path certificate = ClusterSecurity.prepare(directory.resolve("security"), List.of("127.0.0.1"));
-        new AccountFile(certificate.resolveSibling("accounts"), 1).changePassword("admin", "admin");
+        new AccountEditor(certificate.resolveSibling("accounts"), 1).changePassword("admin", "admin");
         ClusterSpec spec = ClusterSpec.defaults()
                 .withPartitions(1, 1)
                 .withQuorums("1/1/1")
                 .with("security", "proxy")
                 .with("cluster-certificate", certificate.toString());
-        try (ProcessCluster cluster = ProcessCluster.start(spec, 2, directory, directory)) {
+        try (ProcessCluster cluster = ProcessCluster.startWithSeparateRoles(spec, 2, directory, directory)) {
             TicketClient first =
                     new TicketClient(cluster.nodes().get(0).awaitReady().http());
             TicketClient second =

@@ -5,7 +5,7 @@ import static io.headrace.verticles.it.TicketClient.assertOpen;
 import static io.headrace.verticles.it.TicketClient.awaitDisconnect;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.security.TicketSubject;
 import io.headrace.server.Server;
@@ -41,7 +41,7 @@ final class TicketRevocationTest {
     @BeforeAll
     void start(@TempDir Path temporary) throws Exception {
         directory = temporary;
-        AccountFile accounts = new AccountFile(directory.resolve("accounts"), 1);
+        AccountEditor accounts = new AccountEditor(directory.resolve("accounts"), 1);
         for (String user : List.of("admin", "site", "other")) {
             accounts.add(user, user);
             accounts.grant(user, user.equals("admin") ? "prn::*" : "prn::/scope:s*", Level.READ_UPDATE);

@@ -36,7 +36,7 @@ import io.headrace.codecs.wire.SegmentRequest;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireDecoder;
 import io.headrace.codecs.wire.WireEncoder;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.server.TestServer;
 import io.netty.buffer.ByteBuf;
@@ -93,7 +93,7 @@ final class WholeEventsTest {
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("accounts");
-        AccountFile accounts = new AccountFile(file, 1);
+        AccountEditor accounts = new AccountEditor(file, 1);
         accounts.add("admin", "admin");
         accounts.grant("admin", "prn::*", Level.READ_UPDATE);
         accounts.add("editor", "editor");

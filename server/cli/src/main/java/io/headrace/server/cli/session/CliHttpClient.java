@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 public final class CliHttpClient {
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int UNAVAILABLE = 503;
-    private static final int OK = 200;
     private static final long RETRY_MILLIS = 250;
 
     private final URI server;
@@ -46,7 +45,7 @@ public final class CliHttpClient {
      * Sends an idempotent request, retrying on status 503 until the timeout expires.
      *
      * @param body the {@code POST} body, or null to send {@code GET}
-     * @throws CommandException if the final status is not 200
+     * @throws CommandException if the final status does not indicate success
      */
     public JsonObject call(String path, @Nullable JsonObject body) throws InterruptedException {
         return call(body == null ? "GET" : "POST", path, body);
@@ -57,10 +56,23 @@ public final class CliHttpClient {
         return call("DELETE", path, null);
     }
 
+    /**
+     * Sends a request once, and returns the response body, which may be empty.
+     *
+     * @throws CommandException if the status does not indicate success
+     */
+    public JsonObject send(String method, String path, @Nullable JsonObject body) {
+        Response response = exchange(method, path, body);
+        if (response.status() == UNAVAILABLE) {
+            throw CommandException.failed(response.body().getString("detail", "the server is unavailable"));
+        }
+        return response.body();
+    }
+
     private JsonObject call(String method, String path, @Nullable JsonObject body) throws InterruptedException {
         long start = System.nanoTime();
         Response response = exchange(method, path, body);
-        while (response.status() != OK) {
+        while (response.status() == UNAVAILABLE) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start) >= timeoutMillis) {
                 throw CommandException.failed(response.body().getString("detail", "the server is unavailable"));
             }
@@ -95,7 +107,7 @@ public final class CliHttpClient {
             }
             int status = connection.getResponseCode();
             JsonObject responseBody = read(status < 400 ? connection.getInputStream() : connection.getErrorStream());
-            if (status != OK && status != UNAVAILABLE) {
+            if (status / 100 != 2 && status != UNAVAILABLE) {
                 throw CommandException.failed(
                         responseBody.getString("detail", server + path + " returned HTTP " + status));
             }
@@ -112,7 +124,8 @@ public final class CliHttpClient {
             return new JsonObject();
         }
         try (body) {
-            return new JsonObject(new String(body.readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8));
+            String text = new String(body.readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8);
+            return text.isEmpty() ? new JsonObject() : new JsonObject(text);
         }
     }
 }

@@ -11,7 +11,7 @@ import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
-import io.headrace.security.AccountFile;
+import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
@@ -57,7 +57,7 @@ final class IsolationFixture implements AutoCloseable {
 
     IsolationFixture(Path directory, String... options) throws Exception {
         Path file = directory.resolve("accounts");
-        AccountFile accounts = new AccountFile(file, 1);
+        AccountEditor accounts = new AccountEditor(file, 1);
         accounts.add("admin", "admin");
         accounts.grant("admin", "prn::*", Level.READ_UPDATE);
         for (String account : List.of("site", "other")) {

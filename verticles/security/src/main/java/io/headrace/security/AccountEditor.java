@@ -1,25 +1,29 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.security;
 
+import io.headrace.security.SecurityStore.Document;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** Edits an accounts file, preserving comments and unrelated lines. Servers pick up changes within two seconds. */
-public final class AccountFile {
+/**
+ * Edits the documents of a {@link SecurityStore}, preserving comments and unrelated lines. Servers pick up changes within
+ * two seconds.
+ */
+public final class AccountEditor {
     private static final int RANDOM_BYTES = 18;
 
     /** Same iteration count as Pravega. */
     private static final int RANDOM_ITERATIONS = 5_000;
 
-    private final Path path;
+    private final SecurityStore store;
     private final int iterations;
 
     /**
@@ -27,7 +31,7 @@ public final class AccountFile {
      *
      * @param path the accounts file; need not exist
      */
-    public AccountFile(Path path) {
+    public AccountEditor(Path path) {
         this(path, PasswordHash.ITERATIONS);
     }
 
@@ -36,8 +40,16 @@ public final class AccountFile {
      *
      * @param iterations the PBKDF2 iteration count; use 1 only in tests
      */
-    public AccountFile(Path path, int iterations) {
-        this.path = path;
+    public AccountEditor(Path path, int iterations) {
+        this(FileSecurityStore.beside(path), iterations);
+    }
+
+    public AccountEditor(SecurityStore store) {
+        this(store, PasswordHash.ITERATIONS);
+    }
+
+    private AccountEditor(SecurityStore store, int iterations) {
+        this.store = store;
         this.iterations = iterations;
     }
 
@@ -48,7 +60,7 @@ public final class AccountFile {
      */
     public record User(String name, Grants grants) {}
 
-    /** A modification of the accounts file. */
+    /** A modification of the store. */
     @FunctionalInterface
     public interface Change {
         /**
@@ -56,7 +68,7 @@ public final class AccountFile {
          *
          * @throws IllegalArgumentException if the change is invalid
          */
-        void applyTo(AccountFile accounts) throws IOException;
+        void applyTo(AccountEditor accounts) throws IOException;
     }
 
     /** Generates a cryptographically random password. */
@@ -106,12 +118,13 @@ public final class AccountFile {
                     + "\": must not be blank, contain ':' or control characters, start with '#', or have"
                     + " surrounding spaces");
         }
-        if (find(user).isPresent()) {
-            throw new IllegalArgumentException("user " + user + " already exists");
-        }
-        List<String> lines = readLines();
-        lines.add(new Account(user, hash(password, iterations), Grants.NONE).toLine());
-        write(lines);
+        String entry = new Account(user, hash(password, iterations), Grants.NONE).toLine();
+        editAccounts(lines -> {
+            if (AccountRegistry.parse(lines).find(user) != null) {
+                throw new IllegalArgumentException("user " + user + " already exists");
+            }
+            lines.add(entry);
+        });
     }
 
     /**
@@ -163,18 +176,49 @@ public final class AccountFile {
      * @throws IllegalArgumentException if the user does not exist
      */
     public void remove(String user) throws IOException {
-        var unused = find(user).orElseThrow(() -> userNotFound(user));
-        List<String> lines = readLines();
-        lines.removeIf(line -> isEntryFor(line, user));
-        write(lines);
+        editAccounts(lines -> {
+            var unused = require(lines, user);
+            lines.removeIf(line -> isEntryFor(line, user));
+        });
+    }
+
+    /** Creates or replaces a user with all permissions, and with a {@link #randomPassword}. The name must be well known. */
+    public void resetAdministrator(String user, String randomPassword) throws IOException {
+        Grants all = new Grants(List.of(new Grant("prn::*", Level.READ_UPDATE)));
+        String entry = new Account(user, hash(randomPassword, RANDOM_ITERATIONS), all).toLine();
+        editAccounts(lines -> {
+            lines.removeIf(line -> isEntryFor(line, user));
+            lines.add(entry);
+        });
+    }
+
+    /**
+     * Sets the quota of a user, of {@code token:NAME}, or of {@code *} for all others.
+     *
+     * @param limits such as {@code in=20MB/s connections=50}, or empty to remove the quota
+     * @throws IllegalArgumentException if the limits are invalid, or there is no quota to remove
+     */
+    public void setQuota(String principal, String limits) throws IOException {
+        store.update(Document.QUOTAS, text -> QuotaConfig.withEntry(text, principal, limits));
+    }
+
+    /** Returns the limits of each entry in the quotas. */
+    public SortedMap<String, String> quotas() throws IOException {
+        return WatchedFile.of(store, Document.QUOTAS, QuotaConfig::parse)
+                .content()
+                .limits();
+    }
+
+    /** Generates a new token signing key. The previous key remains valid until the next rotation. */
+    public void rotateSigningKey() throws IOException {
+        store.update(Document.SIGNING_KEYS, SigningKeys::rotate);
     }
 
     private void change(String user, UnaryOperator<Account> change) throws IOException {
-        Account account = find(user).orElseThrow(() -> userNotFound(user));
-        String changed = change.apply(account).toLine();
-        List<String> lines = readLines();
-        lines.replaceAll(line -> isEntryFor(line, user) ? changed : line);
-        write(lines);
+        editAccounts(lines -> {
+            String changed = change.apply(require(lines, user)).toLine();
+            lines.replaceAll(line -> isEntryFor(line, user) ? changed : line);
+        });
     }
 
     /** Inserts a grant so that longer, more specific patterns come first, because the first match wins. */
@@ -195,10 +239,6 @@ public final class AccountFile {
                 .toList();
     }
 
-    private static IllegalArgumentException userNotFound(String user) {
-        return new IllegalArgumentException("user " + user + " does not exist");
-    }
-
     private static PasswordHash hash(String password, int iterations) {
         if (password.isEmpty()) {
             throw new IllegalArgumentException("password must not be empty");
@@ -214,19 +254,27 @@ public final class AccountFile {
         return line.startsWith(user + ":");
     }
 
-    private Optional<Account> find(String user) throws IOException {
-        return Optional.ofNullable(AccountRegistry.parse(readLines()).find(user));
+    private static Account require(List<String> lines, String user) {
+        Account account = AccountRegistry.parse(lines).find(user);
+        if (account == null) {
+            throw new IllegalArgumentException("user " + user + " does not exist");
+        }
+        return account;
     }
 
     private List<String> readLines() throws IOException {
-        return Files.exists(path)
-                ? new ArrayList<>(Files.readAllLines(path, StandardCharsets.UTF_8))
-                : new ArrayList<>();
+        try {
+            return store.read(Document.ACCOUNTS).lines().toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
     }
 
-    /** Replaces the file atomically, with restricted permissions. */
-    private void write(List<String> lines) throws IOException {
-        Path target = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
-        SecretFiles.replace(target, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
+    private void editAccounts(Consumer<List<String>> change) throws IOException {
+        store.update(Document.ACCOUNTS, text -> {
+            List<String> lines = new ArrayList<>(text.lines().toList());
+            change.accept(lines);
+            return String.join("\n", lines) + "\n";
+        });
     }
 }

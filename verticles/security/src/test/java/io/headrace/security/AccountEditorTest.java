@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-final class AccountFileTest {
+final class AccountEditorTest {
     /** Generated with Python's hashlib: 1,000 iterations, with bytes 0 to 31 as the salt. */
     private static final String HASH =
             "313030303a303030313032303330343035303630373038303930613062306330643065306631303131313231333134313531"
@@ -27,12 +27,12 @@ final class AccountFileTest {
     Path directory;
 
     private Path path;
-    private AccountFile file;
+    private AccountEditor file;
 
     @BeforeEach
     void setUp() {
         path = directory.resolve("accounts");
-        file = new AccountFile(path, 1);
+        file = new AccountEditor(path, 1);
     }
 
     @Test
@@ -106,13 +106,13 @@ final class AccountFileTest {
 
     @Test
     void hashesRandomPasswordWithPravegaIterationCount() throws IOException {
-        String password = AccountFile.randomPassword();
-        new AccountFile(path).addWithRandomPassword("admin", password);
+        String password = AccountEditor.randomPassword();
+        new AccountEditor(path).addWithRandomPassword("admin", password);
         PasswordHash hash =
                 AccountRegistry.parse(Files.readAllLines(path)).all().get(0).password();
         assertThat(hash.iterations()).isEqualTo(5_000);
         assertThat(hash.matches(password)).isTrue();
-        assertThat(hash.matches(AccountFile.randomPassword())).isFalse();
+        assertThat(hash.matches(AccountEditor.randomPassword())).isFalse();
     }
 
     @Test
