@@ -100,7 +100,8 @@ public final class KafkaClientDriver implements BenchmarkDriver {
 
     @Override
     public Writer writer() {
-        Map<String, Object> settings = Map.of(
+        // The wide workload uses the defaults. Batches of 1 MiB for each of its partitions would not fit into the buffer.
+        Map<String, Object> settings = topic.startsWith("wide") ? Map.of("bootstrap.servers", address) : Map.of(
                 "bootstrap.servers", address,
                 "acks", "all",
                 "compression.type", System.getProperty("compression", "none"),

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 TIMEOUT_SECONDS = 300
-SERVER = re.compile(r"\./headrace (standalone|server|bookie|zookeeper|cluster start)\b")
+SERVER = re.compile(r"\./headrace (standalone|server|cluster start)\b")
 # These commands are retried because their output is eventually consistent; for example, accounts are reloaded periodically.
 EVENTUALLY = re.compile(r"\./headrace (audit|cluster status|.* --certificate)\b")
 WILDCARD = re.compile(r"…|\d{4}-\d\d-\d\dT[\d:.]+Z|[\da-f-]{36}|(?<=:)[3-6]\d{4}\b")

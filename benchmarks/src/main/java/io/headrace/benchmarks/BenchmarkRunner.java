@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class BenchmarkRunner {
     private static final Logger LOG = LoggerFactory.getLogger(BenchmarkRunner.class);
 
-    /** Always runs, before any measurement that involves the server. */
+    /** Always runs, before the measurements that have no warm-up of their own. */
     static final String WARM_UP = "warm-up";
 
     /** A single measurement. */

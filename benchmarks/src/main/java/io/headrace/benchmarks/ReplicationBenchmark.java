@@ -41,6 +41,8 @@ final class ReplicationBenchmark {
     }
 
     void register(BenchmarkRunner runner) {
+        // First, because it has its own warm-up, and bulk writes would inflate the servers' memory.
+        runner.add("wide", () -> WideBenchmark.measure(driver, results));
         runner.add(BenchmarkRunner.WARM_UP, this::warmUp);
         runner.add("sustained", this::measureOneSegment);
         runner.add("parallel-writers", this::measureParallelWriters);

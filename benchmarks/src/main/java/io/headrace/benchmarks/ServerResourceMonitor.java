@@ -3,6 +3,7 @@ package io.headrace.benchmarks;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -42,12 +43,38 @@ final class ServerResourceMonitor {
     double cpuSeconds() throws IOException {
         long ticks = 0;
         for (Path process : processes) {
-            String stat = Files.readString(process.resolve("stat"));
-            // Skip the command name, which may contain any character, then read fields 14 and 15 (utime and stime).
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-            ticks += Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
+            ticks += ticksOf(Files.readString(process.resolve("stat")));
         }
         return ticks / TICKS_PER_SECOND;
+    }
+
+    /** Returns the CPU time in seconds of the JIT compiler threads that are still running. */
+    double compilerSeconds() throws IOException {
+        long ticks = 0;
+        for (Path process : processes) {
+            try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
+                for (Path thread : threads) {
+                    ticks += compilerTicksOf(thread);
+                }
+            }
+        }
+        return ticks / TICKS_PER_SECOND;
+    }
+
+    private static long compilerTicksOf(Path thread) {
+        try {
+            String stat = Files.readString(thread.resolve("stat"));
+            // Linux truncates thread names to 15 characters.
+            return stat.contains(" CompilerThre)") ? ticksOf(stat) : 0;
+        } catch (IOException e) {
+            return 0; // the thread has exited
+        }
+    }
+
+    private static long ticksOf(String stat) {
+        // Skip the command name, which may contain any character, then read fields 14 and 15 (utime and stime).
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
     }
 
     /**

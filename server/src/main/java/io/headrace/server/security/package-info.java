@@ -2,7 +2,7 @@
 
 /**
  * Builds the TLS and access control configuration from the settings. Loading reads files, so it runs on threads that
- * may block.
+ * may block. {@code ClusterSecurityStore} follows a cluster's accounts in ZooKeeper on its own threads.
  */
 @NullMarked
 package io.headrace.server.security;

@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * Runs a cluster's bookies and ZooKeeper servers, each in a separate process. The servers manage their own threads.
+ * Runs a cluster's bookies and ZooKeeper servers, at most one of each per process. The servers manage their own threads.
  * Starting and stopping block and must not be done on an event loop. This package is independent of partitions.
  *
  * <p>The servers are stock BookKeeper and ZooKeeper, configured for small machines ({@code BookieSettings}). Bookies

@@ -11,8 +11,7 @@
  * <p>Each gateway instance owns its connections and their state on one event loop. The client has its own event loops,
  * and its results are dispatched to the instance's.
  * Code in these packages must not block, request more from the client than the peer has
- * requested, or send more than the socket can buffer. The client uses the in-process controller. A gateway without the
- * controller role runs a private controller on loopback, so that it depends on no other node.
+ * requested, or send more than the socket can buffer. The client uses the in-process controller.
  *
  * <ul>
  *   <li><b>Subscriptions</b> share their reads; see {@link io.headrace.verticles.gateway.feed}.
