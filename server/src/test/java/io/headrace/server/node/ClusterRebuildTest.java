@@ -96,7 +96,7 @@ final class ClusterRebuildTest {
     void rebuildsWholeClusterAndRejectsItsPreviousMetadata() throws Exception {
         cluster.expect(0, "kvt create shop/prices");
         cluster.expect(0, "kvt put shop/prices tea 3");
-        assertThat(cluster.expect(1, rebuild + " --apply")).contains("stop all nodes first");
+        assertThat(cluster.expect(1, rebuild + " --apply")).contains("nodes are running (node-0)");
         assertThat(cluster.expect(2, rebuild + " --partition segments-9")).contains("unknown partition");
         assertThat(cluster.expect(1, rebuild + "/typo")).contains("contains no cluster data");
         try (TestEnsemble other = TestEnsemble.start(directory.resolve("other"))) {

@@ -371,7 +371,7 @@ final class NodesTest {
                 .examine(Optional.of(Endpoint.parse(a.server.addresses().controller())));
         assertThat(findings.isHealthy()).as(findings.toTable()).isTrue();
         assertThat(findings.toTable())
-                .contains("a, event bus", "b, controller", "b, store", "bookie", " ID ", "--bookies 1/1/1");
+                .contains("a, event bus", "b, controller", "b, store", "bookie", " ID ", "1/1/1 by default");
     }
 
     private void assertPartitionsMoveUnderLoad(Node a, Node b) throws Exception {
