@@ -55,14 +55,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 final class SecuredClusterIT {
-    /** Logged by BookKeeper and ZooKeeper on the first start, for port probes, and when a node is killed. */
+    /** Logged by BookKeeper and ZooKeeper on the first start, and for port probes. */
     private static final Pattern EXPECTED_LIBRARY_ERRORS = Pattern.compile(String.join(
             "|",
-            "Journal: Problems reading from file",
-            "ZKRegistrationManager: Ledger root path already exists",
-            "AbstractZkLedgerManager: Cancel watch ledger metadata failed.*NoWatcherException",
-            "NettyServerCnxnFactory: Unsuccessful handshake",
-            "BookieRequestHandler: Unhandled exception.*(NativeIoException|SocketException)"));
+            "Journal.*Problems reading from file",
+            "ZKRegistrationManager.*Ledger root path already exists",
+            "AbstractZkLedgerManager.*Cancel watch ledger metadata failed.*NoWatcherException",
+            "NettyServerCnxnFactory.*Unsuccessful handshake",
+            "BookieRequestHandler.*Unhandled exception.*(NativeIoException|SocketException)"));
 
     private static final String LOOPBACK = "127.0.0.1";
 
@@ -95,6 +95,8 @@ final class SecuredClusterIT {
                 "on",
                 "--data",
                 data.toString(),
+                "--log-format",
+                "json",
                 "--hazelcast-port",
                 Integer.toString(hazelcastPort),
                 "--controller-port",
@@ -120,6 +122,7 @@ final class SecuredClusterIT {
             assertThat(data.resolve("member-1.log")).content().doesNotContain("Hazelcast");
 
             assertSharesAccounts(ready, data);
+            assertThat(readErrors(data)).allMatch(EXPECTED_LIBRARY_ERRORS.asPredicate());
 
             // Any member may fail.
             ProcessHandle node = ProcessHandle.of(cluster.pid())
@@ -132,19 +135,26 @@ final class SecuredClusterIT {
             assertSucceeds(ready, "bench", "write", "--stream", "s/t", "--seconds", "1");
             assertSucceeds(ready, "bench", "read", "--stream", "s/t");
 
-            for (String log : List.of("member-1", "member-2")) {
-                assertThat(data.resolve(log + ".log"))
-                        .content()
-                        .doesNotContain(Files.readString(data.resolve("security/admin-password"))
-                                .strip());
-                // Each entry includes its stack trace.
-                assertThat(Files.readString(data.resolve(log + ".log")).split("\n(?=\\d{4}-)", -1))
-                        .filteredOn(line -> line.contains("ERROR"))
-                        .allMatch(EXPECTED_LIBRARY_ERRORS.asPredicate());
-            }
+            // BookKeeper and ZooKeeper report the lost peer as an error.
+            assertThat(readErrors(data)).allMatch(line -> line.contains("\"loggerName\":\"org.apache."));
             cluster.terminate();
             cluster.awaitExit();
         }
+    }
+
+    /** Returns the error entries of all members, and verifies that no entry has the password. */
+    private static List<String> readErrors(Path data) throws IOException {
+        String password =
+                Files.readString(data.resolve("security/admin-password")).strip();
+        List<String> lines = new ArrayList<>();
+        for (int member = 1; member <= 3; member++) {
+            lines.addAll(Files.readAllLines(data.resolve("member-" + member + ".log")));
+        }
+        assertThat(lines).noneMatch(line -> line.contains(password));
+        assertThat(lines).anyMatch(line -> line.contains("\"level\":\"INFO\""));
+        return lines.stream()
+                .filter(line -> line.contains("\"level\":\"ERROR\""))
+                .toList();
     }
 
     /** Runs the commands in this process, which saves a JVM start for each. */
