@@ -6,7 +6,7 @@
  * packages, which do not depend on this one.
  *
  * <p>{@code ClusterServer} is the process of {@code headrace server}, which runs a node beside a bookie and a ZooKeeper
- * server.
+ * server, as its {@code ProcessLayout} specifies.
  *
  * <p><b>Startup.</b> A standalone server runs its storage in-process and owns all partitions. A cluster node discovers
  * bookies and other nodes through ZooKeeper, and owns the partitions that placement assigns to it. Once all partitions

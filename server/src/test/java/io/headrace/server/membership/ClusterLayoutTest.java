@@ -12,8 +12,8 @@ final class ClusterLayoutTest {
     @Test
     void usesClusterDefaultsForMissingAndEmptyCounts() {
         ClusterMetadata layout = layout(Map.of("HEADRACE_STREAMS_PARTITIONS", ""));
-        assertThat(layout.segmentsPartitions()).isEqualTo(256);
-        assertThat(layout.streamsPartitions()).isEqualTo(16);
+        assertThat(layout.segmentsPartitions()).isEqualTo(24);
+        assertThat(layout.streamsPartitions()).isEqualTo(3);
     }
 
     @Test

@@ -185,6 +185,8 @@ final class ApiSpecRoutesTest {
         for (String name : object.fieldNames()) {
             if (properties.containsKey(name)) {
                 validate(document, properties.getJsonObject(name), object.getValue(name), location + "." + name);
+            } else if (schema.getValue("additionalProperties") instanceof JsonObject values) {
+                validate(document, values, object.getValue(name), location + "." + name);
             } else {
                 assertThat(schema.getBoolean("additionalProperties", true))
                         .as(location + "." + name)
