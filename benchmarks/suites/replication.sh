@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # The servers and the report of `benchmarks/run replication`, which sources this file. Each system is started once.
 #
 # The measurements are wide, sustained, parallel-writers, catch-up (which includes sustained), fixed-rate and json.

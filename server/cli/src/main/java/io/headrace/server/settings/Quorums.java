@@ -33,7 +33,11 @@ public record Quorums(int ensemble, int write, int ack) {
         return bookies < 4 ? new Quorums(2, 2, 2) : new Quorums(3, 3, 2);
     }
 
-    /** @throws IllegalArgumentException if the text is not of the form {@code 3/3/2} */
+    /**
+     * Parses a value such as {@code 3/3/2}.
+     *
+     * @throws IllegalArgumentException if the text has another form
+     */
     public static Quorums parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
