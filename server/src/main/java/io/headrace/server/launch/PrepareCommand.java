@@ -98,7 +98,8 @@ final class PrepareCommand extends ServerCommand {
         ClusterServer server = new ClusterServer(Settings.resolve(options, Map.of(), null), true);
         try {
             commands.run("scope", "create", "s", "--controller", server.start().getString("controller"));
-            commands.run("cluster", "status", "--members", options.get("members"));
+            commands.run(
+                    "cluster", "status", "--members", server.layout().settings().text(Settings.MEMBERS));
         } finally {
             server.stop();
             TemporaryServer.remove(data);

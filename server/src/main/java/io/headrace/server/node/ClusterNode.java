@@ -307,10 +307,9 @@ public final class ClusterNode {
             ServerAssembly server,
             IntegrityRoutes integrity)
             throws InterruptedException {
-        Vertx vertx = joined.vertx();
         int storePort = server.startStore();
         int controllerPort = startController(server, all);
-        int httpPort = server.startHttp(gatewayRoutes(vertx, id, all, controllerPort, server, integrity));
+        int httpPort = server.startHttp(gatewayRoutes(id, all, controllerPort, server, integrity));
         NodeInfo node = new NodeInfo(
                 id,
                 advertised.store(storePort),
@@ -332,12 +331,7 @@ public final class ClusterNode {
     }
 
     private Listeners.Routes gatewayRoutes(
-            Vertx vertx,
-            String node,
-            AllPartitions all,
-            int controllerPort,
-            ServerAssembly server,
-            IntegrityRoutes integrity) {
+            String node, AllPartitions all, int controllerPort, ServerAssembly server, IntegrityRoutes integrity) {
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()),
                 () -> all.state.view().nodes().values());

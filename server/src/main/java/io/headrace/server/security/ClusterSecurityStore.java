@@ -11,6 +11,7 @@ import io.headrace.tiering.ChunkStorage;
 import io.headrace.verticles.host.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -133,13 +134,17 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
      * @return the {@linkplain SecurityDocuments#changesSince changes}
      */
     public List<String> replace(SecurityDocuments documents) throws IOException {
-        AtomicReference<SecurityDocuments> before = new AtomicReference<>();
+        List<String> changes = new ArrayList<>();
         change(current -> {
-            before.set(current.map(SecurityState::documents).orElse(new SecurityDocuments("", "", "")));
-            String keys = (documents.signingKeys().isEmpty() ? before.get() : documents).signingKeys();
-            return Optional.of(documents.with(Document.SIGNING_KEYS, keys).withSigningKey());
+            SecurityDocuments before = current.map(SecurityState::documents).orElse(new SecurityDocuments("", "", ""));
+            String keys = (documents.signingKeys().isEmpty() ? before : documents).signingKeys();
+            SecurityDocuments after =
+                    documents.with(Document.SIGNING_KEYS, keys).withSigningKey();
+            changes.clear();
+            changes.addAll(after.changesSince(before));
+            return Optional.of(after);
         });
-        return current().documents().changesSince(before.get());
+        return changes;
     }
 
     @Override
