@@ -108,7 +108,7 @@ public final class ZooKeeperMember {
         } catch (IOException | QuorumPeerConfig.ConfigException e) {
             throw new EnsembleException("failed to start ZooKeeper in " + directory + ": " + e.getMessage(), e);
         }
-        // The parser has put the ID into the log context of this thread, which goes on to start other roles.
+        // QuorumPeerConfig sets myid in this thread's MDC. Clear it, because the thread also starts the other roles.
         MDC.remove("myid");
         // Purge old snapshots and logs. ZooKeeper starts this task automatically only when it is configured from a
         // file.
