@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
+import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.BookieMember;

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import io.headrace.testkit.disk.SmallDisk;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.server.cluster.FaultType.Steps;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import io.headrace.testkit.disk.SmallDisk;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +11,6 @@ import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.ReplicationReport;
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.SmallDisk;
 import io.headrace.server.cluster.ProxyLink.TrafficType;
 import io.headrace.server.cluster.TestMember.Kind;
 import io.headrace.server.cluster.Workload.Work;

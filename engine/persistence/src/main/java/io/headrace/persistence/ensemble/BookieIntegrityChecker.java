@@ -145,8 +145,11 @@ final class BookieIntegrityChecker {
         }
         BookieRecord current = snapshot(false);
         if (!current.equals(recorded)) {
-            // Sync first: otherwise a crash could lose a recorded entry, which would be mistaken for corruption.
-            storage.sync();
+            // A crash must not lose a recorded entry, which would be mistaken for corruption. Acknowledged entries are in
+            // the journal, but verified ones may be only in the write cache.
+            if (!recorded.isVerified()) {
+                storage.sync();
+            }
             rollback.write(current);
             recorded = current;
         }

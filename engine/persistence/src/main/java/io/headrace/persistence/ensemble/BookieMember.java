@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import org.apache.bookkeeper.common.util.nativelib.NativeUtils;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
@@ -178,7 +179,11 @@ public final class BookieMember implements AutoCloseable {
     }
 
     private void startServer(BookieOptions options, long directBytes, Consumer<String> onFailure) throws Exception {
-        ServerConfiguration conf = BookieSettings.of(options, directBytes);
+        BookieResources resources = new BookieResources(
+                Runtime.getRuntime().availableProcessors(),
+                directBytes,
+                Files.getFileStore(options.directory()).getTotalSpace());
+        ServerConfiguration conf = BookieSettings.of(options, resources);
         conf.setBookieId("bookie-" + readOrCreateName(options.directory()));
         BookieCookieManager cookies = new BookieCookieManager(conf, options.directory());
         BookieLease lease = new BookieLease(
@@ -193,8 +198,8 @@ public final class BookieMember implements AutoCloseable {
                 new MetadataRollbackCheck(metadata, lease, conf.getBookieId(), options.directory());
         rollback.verify(List.of());
         BookieRackMapping.publishZone(metadata, conf.getBookieId(), options.zone());
-        // BookKeeper would extract the library to the temp directory, where each killed process leaks a copy.
-        RocksCheckpointStore.loadLibrary(options.directory());
+        relocateNativeLibraries(options.directory());
+        RequestBufferPool buffers = RequestBufferPool.of(resources.requestBufferBytes());
         EmbeddedServer server = build(conf, options);
         LifecycleComponentStack components = server.getLifecycleComponentStack();
         components.setExceptionHandler(
@@ -202,9 +207,13 @@ public final class BookieMember implements AutoCloseable {
         shutdownActions.push(components::close);
         cookies.sync();
         BookieServer bookie = server.getBookieService().getServer();
+        var storage = (GuardedLedgerStorage) bookie.getBookie().getLedgerStorage();
         DiskProbe disk = DiskProbe.start(options.directory());
         shutdownActions.push(disk::close);
-        BookieConnectionHooks.install(bookie, requests -> initializeConnection(requests, lease, disk));
+        BookieConnectionHooks.install(bookie, requests -> {
+            requests.channel().config().setAllocator(buffers.allocator());
+            initializeConnection(requests, lease, disk, storage);
+        });
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk, integrity);
         shutdownActions.push(() -> integrity.stop(() -> {
@@ -221,10 +230,19 @@ public final class BookieMember implements AutoCloseable {
         shutdownActions.push(new AutoRecoverySupervisor(options, conf.getBookieId(), metadata)::close);
     }
 
-    private static void initializeConnection(ChannelHandlerContext requests, BookieLease lease, DiskProbe disk) {
+    /** BookKeeper would extract its libraries to the temp directory, where each killed process leaks a copy. */
+    private static void relocateNativeLibraries(Path directory) throws IOException {
+        RocksCheckpointStore.loadLibrary(directory);
+        Path extracted = directory.resolve("native");
+        RocksCheckpointStore.deleteDirectory(extracted);
+        System.setProperty(NativeUtils.TEMP_WORKDIR_PROPERTY_NAME, Files.createDirectories(extracted).toString());
+    }
+
+    private static void initializeConnection(ChannelHandlerContext requests, BookieLease lease, DiskProbe disk, GuardedLedgerStorage storage) {
         requests.pipeline()
                 .addBefore(requests.name(), null, new ResponseGate(lease))
-                .addBefore(requests.name(), null, new ProbeResponseDelayer(disk));
+                .addBefore(requests.name(), null, new ProbeResponseDelayer(disk))
+                .addBefore(requests.name(), null, new AcknowledgementRecorder(storage.lastEntries()));
         ChannelConfig socket = requests.channel().config();
         socket.setOption(ChannelOption.SO_KEEPALIVE, true);
         if (socket instanceof EpollSocketChannelConfig epoll) {

@@ -27,6 +27,11 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
         return Math.max(MIN_CACHE_MIB, Math.min(directBytes / 6, diskLimit) / MIB);
     }
 
+    /** Returns the memory that is kept for received entries: a power of two, and at most the limit of the journal's queue. */
+    int requestBufferBytes() {
+        return (int) Long.highestOneBit(Math.max(4 * MIB, Math.min(32 * MIB, directBytes / 16)));
+    }
+
     /** Returns the read cache size, for partitions that are recovering or moving old data to long-term storage. */
     long readAheadMib() {
         return Math.max(MIN_CACHE_MIB, directBytes / 16 / MIB);

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.engine.partition.Frame;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.nio.file.Files;
 import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.bookie.storage.ldb.DbLedgerStorage;
 import org.apache.bookkeeper.conf.ServerConfiguration;
@@ -27,6 +27,9 @@ final class BookieSettings {
     /** On a small disk, entry logs are sized so that at least this many fit. */
     private static final int ENTRY_LOGS_PER_DISK = 32;
 
+    /** Fits the largest frame with its headers. The entry log's write buffers have this size. */
+    static final int MAX_REQUEST_BYTES = Frame.MAX_BYTES + (64 << 10);
+
     private static final int DISK_CHECK_MILLIS = 1_000;
 
     /** Size of the RocksDB block cache and of its write buffer. The index uses a few dozen bytes per entry. */
@@ -40,7 +43,7 @@ final class BookieSettings {
 
     private BookieSettings() {}
 
-    static ServerConfiguration of(BookieOptions options, long directBytes) throws IOException {
+    static ServerConfiguration of(BookieOptions options, BookieResources resources) throws IOException {
         ServerConfiguration conf = new ServerConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + LEDGERS_PATH);
         conf.setZkTimeout((int) options.timeout().toMillis());
@@ -52,11 +55,8 @@ final class BookieSettings {
         conf.setLedgerDirNames(new String[] {options.ledgers().toString()});
         configureNetwork(conf, options);
         configureJournal(conf);
-        long diskBytes = Files.getFileStore(options.directory()).getTotalSpace();
-        BookieResources resources =
-                new BookieResources(Runtime.getRuntime().availableProcessors(), directBytes, diskBytes);
         configureStorage(conf, resources);
-        configureDiskThresholds(conf, diskBytes);
+        configureDiskThresholds(conf, resources.diskBytes());
         configureThreads(conf, resources.threads());
         return conf;
     }
@@ -69,6 +69,7 @@ final class BookieSettings {
         conf.setAdvertisedAddress(options.advertised());
         conf.setAllowLoopback(true);
         conf.setAllowEphemeralPorts(true);
+        conf.setNettyMaxFrameSizeBytes(MAX_REQUEST_BYTES);
         conf.setBookiePort(options.port());
         conf.setHttpServerEnabled(false);
         options.certificate().ifPresent(certificate -> certificate.applyTo(conf));

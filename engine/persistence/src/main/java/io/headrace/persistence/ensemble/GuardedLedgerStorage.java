@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import org.apache.bookkeeper.common.util.nativeio.NativeIO;
+import java.util.Optional;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -89,7 +91,7 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
         return addedBytes.sum();
     }
 
-    /** Returns a live view of the highest entry ID added to each ledger. */
+    /** Returns a live view of the highest entry ID of each ledger that was acknowledged or verified. */
     Map<Long, Long> lastEntries() {
         return lastEntries;
     }
@@ -107,9 +109,13 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
             int batchSize,
             long batchBytes)
             throws IOException {
-        entryLogs = entryLogger;
+        Optional<NativeIO> direct = DirectIo.probe(ledgerDirs.getAllLedgerDirs().get(0).toPath());
+        EntryLogger selected = direct.isPresent()
+                ? new DirectEntryLogWriter(conf, ledgerDirs, direct.get(), entryLogger, allocator)
+                : entryLogger;
+        entryLogs = selected;
         return super.newSingleDirectoryDbLedgerStorage(
-                conf, ledgers, ledgerDirs, indexDirs, entryLogger, stats, writeCache, readCache, batchSize, batchBytes);
+                conf, ledgers, ledgerDirs, indexDirs, selected, stats, writeCache, readCache, batchSize, batchBytes);
     }
 
     @Override
@@ -120,12 +126,9 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
 
     @Override
     public long addEntry(ByteBuf entry) throws IOException, BookieException {
-        long ledger = entry.getLong(entry.readerIndex());
         int bytes = entry.readableBytes();
         long id = super.addEntry(entry);
-        // The last entry of a replayed journal may be torn, so replayed entries are recorded only after verification.
         if (isReplayed) {
-            lastEntries.merge(ledger, id, Math::max);
             addedEntries.increment();
             addedBytes.add(bytes);
         }

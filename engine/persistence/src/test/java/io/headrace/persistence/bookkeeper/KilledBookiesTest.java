@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.Done;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills three bookies simultaneously during writes and verifies that no acknowledged frame is lost. Set the number of
+ * Stops three bookies simultaneously during writes and verifies that no acknowledged frame is lost. Set the number of
  * iterations with, for example, {@code -Dbookies.kills=100}.
  */
 @Tag("long")
@@ -42,6 +43,7 @@ final class KilledBookiesTest {
     private static final int MAX_FRAMES = 4_000;
 
     private static final long ROLL_BYTES = 8L << 20;
+    private static final int DISK_MIB = 4_096;
 
     @TempDir
     private Path directory;
@@ -66,23 +68,49 @@ final class KilledBookiesTest {
         zooKeeper.close();
     }
 
+    private interface Fault {
+        void inject() throws IOException;
+    }
+
     @Test
     void preservesAcknowledgedFramesWhenAllBookiesAreKilled() throws Exception {
+        assertSurvives(directory, this::killBookies);
+    }
+
+    /** Unlike a kill, this also discards the writes in the page cache. */
+    @Test
+    void preservesAcknowledgedFramesWhenAllBookiesLosePower() throws Exception {
+        try (SmallDisk disk = SmallDisk.mountExt4(directory.resolve("disk"), DISK_MIB)) {
+            assertSurvives(disk.path(), () -> {
+                disk.cutPower();
+                killBookies();
+                disk.remount();
+            });
+        }
+    }
+
+    private void assertSurvives(Path disk, Fault fault) throws Exception {
         for (int kill = 0; kill < KILLS; kill++) {
-            startBookies();
+            startBookies(disk);
             try (BookKeeperLogStore store = connect()) {
                 for (TrackedLog log : logs) {
                     log.verify(store);
                 }
-                writeAndKill(random.nextInt(MAX_FRAMES));
+                int count = random.nextInt(MAX_FRAMES);
+                for (int i = 0; i < count; i++) {
+                    logs.get(i % LOGS).append();
+                }
+                fault.inject();
+                logs.forEach(TrackedLog::close);
             }
         }
-        startBookies();
+        startBookies(disk);
         try (BookKeeperLogStore store = connect()) {
             for (TrackedLog log : logs) {
                 log.verify(store);
             }
         }
+        killBookies();
     }
 
     private BookKeeperLogStore connect() throws InterruptedException {
@@ -91,21 +119,13 @@ final class KilledBookiesTest {
                 .withRollBytes(ROLL_BYTES));
     }
 
-    private void startBookies() throws IOException {
+    private void startBookies(Path disk) throws IOException {
         for (String name : BOOKIES) {
-            bookies.add(BookieProcess.launch(directory.resolve(name), zooKeeper.connectString()));
+            bookies.add(BookieProcess.launch(disk.resolve(name), zooKeeper.connectString()));
         }
         for (BookieProcess bookie : bookies) {
             bookie.awaitReady();
         }
-    }
-
-    private void writeAndKill(int count) {
-        for (int i = 0; i < count; i++) {
-            logs.get(i % LOGS).append();
-        }
-        killBookies();
-        logs.forEach(TrackedLog::close);
     }
 
     private void killBookies() {

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.server;
+package io.headrace.testkit.disk;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -37,14 +37,19 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     /** Mounts an ext2 image, which does not support preallocation and can be {@link #freeze frozen}. */
-    static SmallDisk mountExt2(Path path, int mebibytes) throws IOException {
+    public static SmallDisk mountExt2(Path path, int mebibytes) throws IOException {
         return mountImage(path, path.resolveSibling(path.getFileName() + ".ext2"), mebibytes, "ext2");
+    }
+
+    /** Mounts an ext4 image, whose {@linkplain #cutPower power can be cut}. */
+    public static SmallDisk mountExt4(Path path, int mebibytes) throws IOException {
+        return mountImage(path, path.resolveSibling(path.getFileName() + ".ext4"), mebibytes, "ext4");
     }
 
     /**
      * Mounts a thinly provisioned ext4 image that allocates blocks from {@code pool} and fails when the pool is full.
      */
-    static SmallDisk mountThin(Path path, SmallDisk pool, int mebibytes) throws IOException {
+    public static SmallDisk mountThin(Path path, SmallDisk pool, int mebibytes) throws IOException {
         return mountImage(path, pool.path.resolve("image"), mebibytes, "ext4");
     }
 
@@ -59,7 +64,7 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     /** Simulates a reboot: discards the page cache, repairs the file system and remounts it. */
-    void remount() throws IOException {
+    public void remount() throws IOException {
         String file = Objects.requireNonNull(image).toString();
         if (!run("umount", path.toString())) {
             throw new IOException("cannot unmount " + path);
@@ -70,14 +75,23 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
+    /** Discards everything that has not reached the device, and fails all I/O until {@link #remount} is called. */
+    public void cutPower() throws IOException {
+        // EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH.
+        String script = "open(my $root, '<', $ARGV[0]); my $flags = pack('L', 2); ioctl($root, 0x8004587D, $flags) or exit 1";
+        if (!run("perl", "-e", script, path.toString())) {
+            throw new IOException("cannot shut down " + path);
+        }
+    }
+
     /** Blocks all writes until {@link #thaw} is called. */
-    void freeze() throws IOException {
+    public void freeze() throws IOException {
         if (!run("fsfreeze", "--freeze", path.toString())) {
             throw new IOException("cannot freeze " + path);
         }
     }
 
-    void thaw() throws IOException {
+    public void thaw() throws IOException {
         run("fsfreeze", "--unfreeze", path.toString());
     }
 
@@ -91,14 +105,14 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
-    void limitInodes(int count) throws IOException {
+    public void limitInodes(int count) throws IOException {
         if (!run("mount", "-o", "remount,nr_inodes=" + count, path.toString())) {
             throw new IOException("cannot limit the inodes of " + path);
         }
     }
 
     /** Uses up all free inodes with files in an existing directory. */
-    void fillInodes(Path directory) {
+    public void fillInodes(Path directory) {
         try {
             while (true) {
                 Files.createTempFile(directory, "", "");
@@ -108,14 +122,14 @@ public final class SmallDisk implements AutoCloseable {
         }
     }
 
-    void makeReadOnly() throws IOException {
+    public void makeReadOnly() throws IOException {
         if (!run("mount", "-o", "remount,ro", path.toString())) {
             throw new IOException("cannot make " + path + " read-only");
         }
     }
 
     /** Writes a file that leaves approximately {@code free} bytes available. */
-    void fill(Path file, long free) throws IOException {
+    public void fill(Path file, long free) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             while (Files.getFileStore(path).getUsableSpace() >= free + MIB) {
                 out.write(new byte[MIB]);
