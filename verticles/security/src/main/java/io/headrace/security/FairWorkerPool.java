@@ -19,6 +19,8 @@ import java.util.concurrent.TimeUnit;
 final class FairWorkerPool implements AutoCloseable {
     private static final long MAX_QUEUED_BYTES = 16L << 20;
 
+    private static final String SHARE_USED = "this address has used its share of the queue's " + (MAX_QUEUED_BYTES >> 20) + " MiB";
+
     /** An estimate for a task and its request, which lets one address queue about 1,000 tasks. */
     private static final int TASK_BYTES = 8 << 10;
 
@@ -58,8 +60,11 @@ final class FairWorkerPool implements AutoCloseable {
         ByteBudget tasks = tasksByName.shareOf(claimant);
         ByteBudget turn = busyThreads.shareOf(claimant);
         long bytes = TASK_BYTES + (long) Character.BYTES * characters;
-        if ((!name.isEmpty() && tasks.inFlight() >= MAX_TASKS_PER_NAME) || !queue.tryReserve(bytes)) {
-            return CompletableFuture.failedFuture(busy());
+        if (!name.isEmpty() && tasks.inFlight() >= MAX_TASKS_PER_NAME) {
+            return CompletableFuture.failedFuture(busy("the limit is " + MAX_TASKS_PER_NAME + " per user and address"));
+        }
+        if (!queue.tryReserve(bytes)) {
+            return CompletableFuture.failedFuture(busy(SHARE_USED));
         }
         tasks.reserve(1);
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -68,7 +73,7 @@ final class FairWorkerPool implements AutoCloseable {
                 () -> execute(() -> {
                     try {
                         if (threads.isShutdown()) {
-                            throw busy();
+                            throw busy("the server is shutting down");
                         }
                         result.complete(task.call());
                     } catch (Exception e) {
@@ -88,7 +93,7 @@ final class FairWorkerPool implements AutoCloseable {
         long bytes = JOIN_BYTES + (long) Character.BYTES * characters;
         return queue.tryReserve(bytes)
                 ? result.whenComplete((value, failure) -> queue.release(bytes))
-                : CompletableFuture.failedFuture(busy());
+                : CompletableFuture.failedFuture(busy(SHARE_USED));
     }
 
     private void execute(Runnable step) {
@@ -99,8 +104,8 @@ final class FairWorkerPool implements AutoCloseable {
         }
     }
 
-    private static LoginFailedException busy() {
-        return new LoginFailedException(LoginFailedException.Reason.BUSY, "too many concurrent logins; retry later");
+    private static LoginFailedException busy(String cause) {
+        return new LoginFailedException(LoginFailedException.Reason.BUSY, "too many concurrent logins (" + cause + "); retry in a second");
     }
 
     /** Fails the waiting tasks without running them. */

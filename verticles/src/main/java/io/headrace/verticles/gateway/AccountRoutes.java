@@ -137,7 +137,7 @@ final class AccountRoutes {
         } else if (cause instanceof SecurityStore.UnavailableException) {
             return new ProblemException(503, message);
         } else if (cause instanceof LoginFailedException) {
-            return new ProblemException(503, "too many concurrent account updates; retry later");
+            return new ProblemException(503, "account updates share the queue of logins: " + message);
         }
         LOG.error("Failed to update the accounts", cause);
         return new ProblemException(500, "failed to update the accounts; see the server log for details");

@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.headrace.bridge.flow.ConnectionOwner;
+import java.util.stream.Stream;
+import io.netty.channel.Channel;
 import io.headrace.formats.ProblemException;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
@@ -61,8 +64,13 @@ public final class ResponseDeadline {
     }
 
     private void appendCause(RoutingContext context) {
-        String quota = QuotaManager.describeDelay(Channels.of(context.request().connection()));
-        String reason = quota.isEmpty() ? problem.get() : quota;
+        Channel connection = Channels.of(context.request().connection());
+        // The requests of any owner queue up behind a problem of the server, so that is the more useful cause.
+        String reason = Stream.of(
+                        QuotaManager.describeDelay(connection), problem.get(), ConnectionOwner.describeWait(connection))
+                .filter(cause -> !cause.isEmpty())
+                .findFirst()
+                .orElse("");
         if (context.failure() instanceof ProblemException failure
                 && failure.status() == UNAVAILABLE
                 && !reason.isEmpty()

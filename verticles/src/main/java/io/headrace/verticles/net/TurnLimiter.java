@@ -22,6 +22,7 @@ public final class TurnLimiter {
 
     private final Vertx vertx;
     private final ByteBudget turns;
+    private final String resource;
     private final long stallMillis;
     private final Map<BudgetOwner, RunningTurns> running = new HashMap<>();
 
@@ -29,6 +30,7 @@ public final class TurnLimiter {
     public TurnLimiter(Vertx vertx, int limit, long stallMillis) {
         this.vertx = vertx;
         this.turns = new ByteBudget(limit);
+        this.resource = "the concurrent requests (" + limit + ")";
         this.stallMillis = stallMillis;
     }
 
@@ -39,7 +41,7 @@ public final class TurnLimiter {
      */
     public Future<Runnable> acquire(Channel connection) {
         BudgetOwner owner = ConnectionOwner.of(connection);
-        return ConnectionOwner.reserve(connection, turns.shareOf(owner), 1)
+        return ConnectionOwner.reserve(connection, turns.shareOf(owner), 1, resource)
                 .map(isReserved -> isReserved
                         ? running.computeIfAbsent(owner, RunningTurns::new).add()
                         : () -> {});

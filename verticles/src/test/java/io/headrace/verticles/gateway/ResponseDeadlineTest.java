@@ -1,6 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
+import io.vertx.core.Future;
+import io.headrace.verticles.vertx.Channels;
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.codecs.flow.ByteBudget;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -88,6 +92,10 @@ final class ResponseDeadlineTest {
                 vertx.setTimer(300, id -> context.response().end("and ends"));
             });
             router.get("/v1/busy").handler(context -> context.fail(new ProblemException(503, "busy")));
+            ByteBudget exhausted = new ByteBudget(1 << 20);
+            exhausted.reserve(exhausted.limit());
+            router.get("/v1/page").handler(context -> new UnsentBytesLimiter(exhausted)
+                    .send(Channels.of(context.request().connection()), 1, reservation -> Future.succeededFuture()));
             router.get("/v1/wrong").handler(context -> context.fail(new ProblemException(400, "wrong")));
             AdminApi.mount(api, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]));
             vertx.createHttpServer()
@@ -122,6 +130,16 @@ final class ResponseDeadlineTest {
         assertThat(detail(send("GET", "wrong"))).isEqualTo("wrong");
         problem = "";
         assertThat(detail(send("GET", "busy"))).isEqualTo("busy");
+    }
+
+    @Test
+    void namesExhaustedShareInTimeoutResponse() throws Exception {
+        HttpResponse<String> response = send("GET", "page");
+
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.headers().firstValue("Retry-After")).isPresent();
+        assertThat(detail(response))
+                .contains("has used its share of the memory for responses (1024 KiB); retry when its earlier requests");
     }
 
     /** Password hashing is slow, so queued logins can exceed the deadline. */

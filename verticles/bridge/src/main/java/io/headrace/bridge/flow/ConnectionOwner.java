@@ -20,6 +20,8 @@ public final class ConnectionOwner {
 
     private static final AttributeKey<BudgetOwner> OWNER = AttributeKey.valueOf(ConnectionOwner.class, "owner");
 
+    private static final AttributeKey<String> AWAITED = AttributeKey.valueOf(ConnectionOwner.class, "awaited");
+
     /** The owner of work without a connection: that of event bus peers, and that which several peers share. */
     public static final BudgetOwner NODE = BudgetOwner.ofAccount("node");
 
@@ -49,9 +51,10 @@ public final class ConnectionOwner {
      * Waits for capacity for as long as a connection is open, so that reconnecting peers cannot grow the queue.
      *
      * @param share a share of a budget that is confined to the connection's event loop
+     * @param resource names the budget and its limit for {@link #describeWait}
      * @return true once the bytes are reserved, or false if the connection has closed first
      */
-    public static Future<Boolean> reserve(@Nullable Channel connection, ByteBudget share, long bytes) {
+    public static Future<Boolean> reserve(@Nullable Channel connection, ByteBudget share, long bytes, String resource) {
         Promise<Boolean> reserved = Promise.promise();
         Runnable granted = () -> reserved.complete(true);
         share.reserve(bytes, granted);
@@ -62,10 +65,20 @@ public final class ConnectionOwner {
                 }
             };
             var unused = connection.closeFuture().addListener(withdrawal);
+            connection.attr(AWAITED).set(resource);
             reserved.future().onComplete(done -> {
+                connection.attr(AWAITED).compareAndSet(resource, null);
                 var unusedFuture = connection.closeFuture().removeListener(withdrawal);
             });
         }
         return reserved.future();
+    }
+
+    /** Returns the limit that a connection's request is waiting for and the remedy, or an empty string. */
+    public static String describeWait(Channel connection) {
+        String resource = connection.attr(AWAITED).get();
+        return resource == null
+                ? ""
+                : of(connection) + " has used its share of " + resource + "; retry when its earlier requests have completed";
     }
 }

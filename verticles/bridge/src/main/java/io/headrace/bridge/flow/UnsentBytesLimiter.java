@@ -63,6 +63,7 @@ public final class UnsentBytesLimiter {
     }
 
     private final ByteBudget budget;
+    private final String resource;
     private final LongSupplier nanoClock;
 
     /** Ordered by stall duration, longest first. */
@@ -82,6 +83,7 @@ public final class UnsentBytesLimiter {
 
     UnsentBytesLimiter(ByteBudget budget, LongSupplier nanoClock) {
         this.budget = budget;
+        this.resource = "the memory for responses (" + (budget.limit() >> 10) + " KiB)";
         this.nanoClock = nanoClock;
         this.nextSearchNanos = nanoClock.getAsLong();
     }
@@ -126,7 +128,7 @@ public final class UnsentBytesLimiter {
     Future<Void> send(@Nullable Channel peer, BudgetOwner owner, long bytes, Function<Reservation, Future<Void>> task) {
         ByteBudget share = budget.shareOf(owner);
         long size = Math.min(bytes, budget.maxRequest());
-        Future<Boolean> reserved = ConnectionOwner.reserve(peer, share, size);
+        Future<Boolean> reserved = ConnectionOwner.reserve(peer, share, size, resource);
         if (peer != null && !reserved.isComplete()) {
             waiting.merge(peer, 1, Integer::sum);
             reserved.onComplete(done -> waiting.computeIfPresent(peer, (key, count) -> count == 1 ? null : count - 1));

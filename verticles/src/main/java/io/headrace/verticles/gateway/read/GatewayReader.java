@@ -163,7 +163,8 @@ public final class GatewayReader implements FeedEnvironment {
     private Future<ReadStart> findLast(Channel peer, ReadRequest request) {
         BudgetOwner owner = ConnectionOwner.of(peer);
         ByteBudget share = searchBudget.shareOf(owner);
-        return ConnectionOwner.reserve(peer, share, SEARCH_BYTES)
+        String resource = "the concurrent searches (" + searchBudget.limit() / SEARCH_BYTES + ")";
+        return ConnectionOwner.reserve(peer, share, SEARCH_BYTES, resource)
                 .compose(isReserved -> isReserved
                         ? search(request, owner, new ScanMeter(context.owner(), peer))
                                 .andThen(done -> share.release(SEARCH_BYTES))

@@ -701,7 +701,7 @@ public final class SocketSession implements SocketPeer {
                 && !shouldPause()) {
             reservation = ReservationState.REQUESTED;
             receiveShare = receiveBudget.shareOf(owner());
-            ConnectionOwner.reserve(channel, receiveShare, reservationBytes()).onSuccess(isReserved -> {
+            ConnectionOwner.reserve(channel, receiveShare, reservationBytes(), "the memory for large messages").onSuccess(isReserved -> {
                 reservation = isReserved ? ReservationState.HELD : ReservationState.NONE;
                 updateFlowControl();
             });
