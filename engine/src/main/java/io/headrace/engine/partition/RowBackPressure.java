@@ -37,7 +37,8 @@ final class RowBackPressure {
         if (waiting.size() + requeued.size() < MAX_WAITING) {
             (isNew ? waiting : requeued).addLast(new WaitingCommand(execute, replyTo));
         } else {
-            OutputDelivery.deliver(() -> replyTo.notExecuted(MAX_WAITING + " commands are already waiting for the local disk"));
+            OutputDelivery.deliver(
+                    () -> replyTo.notExecuted(MAX_WAITING + " commands are already waiting for the local disk"));
         }
     }
 

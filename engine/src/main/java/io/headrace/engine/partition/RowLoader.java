@@ -73,7 +73,8 @@ final class RowLoader {
     /** Loads rows for a command that has not been deferred before. */
     void load(List<RowRead> reads, Deferred command) {
         if (closed || waiting.size() >= MAX_WAITING) {
-            command.lost(closed ? "partition is no longer serving" : MAX_WAITING + " commands are already waiting for rows");
+            command.lost(
+                    closed ? "partition is no longer serving" : MAX_WAITING + " commands are already waiting for rows");
             return;
         }
         command.number = ++lastNumber;

@@ -56,7 +56,10 @@ final class TimeQueryHandler implements Workflow {
         if (stream == null || stream.state() == StreamState.CREATING) {
             c.reply(replyTo, StreamQueryHandler.unavailable(query, stream));
         } else if (running.size() >= MAX_RUNNING) {
-            c.fail(replyTo, Code.RESOURCE_EXHAUSTED, "too many pending time queries (limit " + MAX_RUNNING + "); retry in a second");
+            c.fail(
+                    replyTo,
+                    Code.RESOURCE_EXHAUSTED,
+                    "too many pending time queries (limit " + MAX_RUNNING + "); retry in a second");
         } else {
             Subject subject = new Subject.OfTimeQuery(query.stream(), ++lastQueryId);
             running.put(subject, createPendingQuery(query, stream));

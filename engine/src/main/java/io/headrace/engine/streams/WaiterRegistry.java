@@ -34,8 +34,10 @@ final class WaiterRegistry {
     /** Maximum estimated heap usage of all queued commands. */
     private static final long MAX_QUEUED_BYTES = 32 << 20;
 
-    private static final Failed TOO_MANY =
-            new Failed(Code.RESOURCE_EXHAUSTED, "too many pending requests (limits: " + MAX_QUEUE + " for one stream or scope, " + MAX_PARKED + " or " + (MAX_QUEUED_BYTES >> 20) + " MiB for all); retry in a second");
+    private static final Failed TOO_MANY = new Failed(
+            Code.RESOURCE_EXHAUSTED,
+            "too many pending requests (limits: " + MAX_QUEUE + " for one stream or scope, " + MAX_PARKED + " or "
+                    + (MAX_QUEUED_BYTES >> 20) + " MiB for all); retry in a second");
     private static final Failed TIMED_OUT = new Failed(
             Code.DEADLINE_EXCEEDED, "timed out waiting for the operation, which continues in the background");
     private static final Failed NOT_STARTED = new Failed(

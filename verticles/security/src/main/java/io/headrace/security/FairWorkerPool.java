@@ -19,7 +19,8 @@ import java.util.concurrent.TimeUnit;
 final class FairWorkerPool implements AutoCloseable {
     private static final long MAX_QUEUED_BYTES = 16L << 20;
 
-    private static final String SHARE_USED = "this address has used its share of the queue's " + (MAX_QUEUED_BYTES >> 20) + " MiB";
+    private static final String SHARE_USED =
+            "this address has used its share of the queue's " + (MAX_QUEUED_BYTES >> 20) + " MiB";
 
     /** An estimate for a task and its request, which lets one address queue about 1,000 tasks. */
     private static final int TASK_BYTES = 8 << 10;
@@ -105,7 +106,8 @@ final class FairWorkerPool implements AutoCloseable {
     }
 
     private static LoginFailedException busy(String cause) {
-        return new LoginFailedException(LoginFailedException.Reason.BUSY, "too many concurrent logins (" + cause + "); retry in a second");
+        return new LoginFailedException(
+                LoginFailedException.Reason.BUSY, "too many concurrent logins (" + cause + "); retry in a second");
     }
 
     /** Fails the waiting tasks without running them. */

@@ -231,7 +231,9 @@ final class AccessControlTest {
                 .toList();
         assertThat(access.authenticate(anna)).isCompleted();
         assertThat(flood).noneMatch(login -> login.isDone() && !login.isCompletedExceptionally());
-        assertRejected(() -> flood.get(flood.size() - 1).get(), "too many concurrent logins (the limit is 100 per user and address); retry in a second");
+        assertRejected(
+                () -> flood.get(flood.size() - 1).get(),
+                "too many concurrent logins (the limit is 100 per user and address); retry in a second");
     }
 
     private StoreToken.Verdict check(String token) {

@@ -2,16 +2,16 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.bridge.flow.ConnectionOwner;
-import java.util.stream.Stream;
-import io.netty.channel.Channel;
 import io.headrace.formats.ProblemException;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
+import io.netty.channel.Channel;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Times out slow requests before clients or proxies do, which is typically after one minute. The error response

@@ -44,7 +44,8 @@ public final class LoopWorkLimiter {
 
     /** Completes when the connection may continue, or has closed. */
     public Future<?> awaitTurn(Channel connection) {
-        return ConnectionOwner.reserve(connection, round.shareOf(ConnectionOwner.of(connection)), RESUME_BYTES, "the event loop")
+        return ConnectionOwner.reserve(
+                        connection, round.shareOf(ConnectionOwner.of(connection)), RESUME_BYTES, "the event loop")
                 .onComplete(done -> scheduleRound());
     }
 

@@ -1,13 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway;
 
-import io.vertx.core.Future;
-import io.headrace.verticles.vertx.Channels;
-import io.headrace.bridge.flow.UnsentBytesLimiter;
-import io.headrace.codecs.flow.ByteBudget;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Slots;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.AccessService;
@@ -16,6 +14,8 @@ import io.headrace.security.Principal;
 import io.headrace.security.Resource;
 import io.headrace.security.StoreToken;
 import io.headrace.verticles.host.PartitionRouter;
+import io.headrace.verticles.vertx.Channels;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -92,10 +92,7 @@ final class ResponseDeadlineTest {
                 vertx.setTimer(300, id -> context.response().end("and ends"));
             });
             router.get("/v1/busy").handler(context -> context.fail(new ProblemException(503, "busy")));
-            ByteBudget exhausted = new ByteBudget(1 << 20);
-            exhausted.reserve(exhausted.limit());
-            router.get("/v1/page").handler(context -> new UnsentBytesLimiter(exhausted)
-                    .send(Channels.of(context.request().connection()), 1, reservation -> Future.succeededFuture()));
+            router.get("/v1/page").handler(ResponseDeadlineTest::waitForExhaustedBudget);
             router.get("/v1/wrong").handler(context -> context.fail(new ProblemException(400, "wrong")));
             AdminApi.mount(api, vertx, PartitionRouter.ofScopes(new int[Slots.COUNT]));
             vertx.createHttpServer()
@@ -104,6 +101,14 @@ final class ResponseDeadlineTest {
                     .onComplete(listening);
         });
         port = listening.future().await(HANG_SECONDS, TimeUnit.SECONDS).actualPort();
+    }
+
+    private static void waitForExhaustedBudget(RoutingContext context) {
+        ByteBudget budget = new ByteBudget(1 << 20);
+        budget.reserve(budget.limit());
+        context.addEndHandler(ended -> budget.release(budget.limit()));
+        var unused = new UnsentBytesLimiter(budget)
+                .send(Channels.of(context.request().connection()), 1, reservation -> Future.succeededFuture());
     }
 
     private HttpResponse<String> send(String method, String path, String... headers) throws Exception {

@@ -79,6 +79,7 @@ public final class ConnectionOwner {
         String resource = connection.attr(AWAITED).get();
         return resource == null
                 ? ""
-                : of(connection) + " has used its share of " + resource + "; retry when its earlier requests have completed";
+                : of(connection) + " has used its share of " + resource
+                        + "; retry when its earlier requests have completed";
     }
 }

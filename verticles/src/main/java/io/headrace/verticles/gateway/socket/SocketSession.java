@@ -701,10 +701,11 @@ public final class SocketSession implements SocketPeer {
                 && !shouldPause()) {
             reservation = ReservationState.REQUESTED;
             receiveShare = receiveBudget.shareOf(owner());
-            ConnectionOwner.reserve(channel, receiveShare, reservationBytes(), "the memory for large messages").onSuccess(isReserved -> {
-                reservation = isReserved ? ReservationState.HELD : ReservationState.NONE;
-                updateFlowControl();
-            });
+            ConnectionOwner.reserve(channel, receiveShare, reservationBytes(), "the memory for large messages")
+                    .onSuccess(isReserved -> {
+                        reservation = isReserved ? ReservationState.HELD : ReservationState.NONE;
+                        updateFlowControl();
+                    });
         } else if (reservation == ReservationState.HELD
                 && !waits.contains(WaitReason.PUBLISH_CAPACITY)
                 && (state == State.CLOSED
