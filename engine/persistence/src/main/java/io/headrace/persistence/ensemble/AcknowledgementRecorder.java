@@ -23,7 +23,9 @@ final class AcknowledgementRecorder extends ChannelOutboundHandlerAdapter {
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-        if (message instanceof Response response && response.hasAddResponse() && response.getStatus() == StatusCode.EOK) {
+        if (message instanceof Response response
+                && response.hasAddResponse()
+                && response.getStatus() == StatusCode.EOK) {
             AddResponse added = response.getAddResponse();
             lastEntries.merge(added.getLedgerId(), added.getEntryId(), Math::max);
         }

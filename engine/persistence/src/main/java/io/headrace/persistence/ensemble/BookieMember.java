@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import org.apache.bookkeeper.common.util.nativelib.NativeUtils;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
@@ -42,6 +41,7 @@ import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.ExitCode;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
+import org.apache.bookkeeper.common.util.nativelib.NativeUtils;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.proto.BookieServer;
 import org.apache.bookkeeper.server.EmbeddedServer;
@@ -235,10 +235,13 @@ public final class BookieMember implements AutoCloseable {
         RocksCheckpointStore.loadLibrary(directory);
         Path extracted = directory.resolve("native");
         RocksCheckpointStore.deleteDirectory(extracted);
-        System.setProperty(NativeUtils.TEMP_WORKDIR_PROPERTY_NAME, Files.createDirectories(extracted).toString());
+        System.setProperty(
+                NativeUtils.TEMP_WORKDIR_PROPERTY_NAME,
+                Files.createDirectories(extracted).toString());
     }
 
-    private static void initializeConnection(ChannelHandlerContext requests, BookieLease lease, DiskProbe disk, GuardedLedgerStorage storage) {
+    private static void initializeConnection(
+            ChannelHandlerContext requests, BookieLease lease, DiskProbe disk, GuardedLedgerStorage storage) {
         requests.pipeline()
                 .addBefore(requests.name(), null, new ResponseGate(lease))
                 .addBefore(requests.name(), null, new ProbeResponseDelayer(disk))

@@ -14,10 +14,10 @@ import java.util.concurrent.Executors;
 import org.apache.bookkeeper.bookie.AbstractLogCompactor;
 import org.apache.bookkeeper.bookie.EntryLogMetadata;
 import org.apache.bookkeeper.bookie.LedgerDirsManager;
-import org.apache.bookkeeper.bookie.storage.directentrylogger.EntryLogIdsImpl;
 import org.apache.bookkeeper.bookie.storage.EntryLogScanner;
 import org.apache.bookkeeper.bookie.storage.EntryLogger;
 import org.apache.bookkeeper.bookie.storage.directentrylogger.DirectEntryLogger;
+import org.apache.bookkeeper.bookie.storage.directentrylogger.EntryLogIdsImpl;
 import org.apache.bookkeeper.common.util.nativeio.NativeIO;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.stats.NullStatsLogger;
@@ -46,7 +46,11 @@ final class DirectEntryLogWriter extends DirectEntryLogger {
 
     /** @param buffered the default logger of the same directory, which scans and deletes the completed logs */
     DirectEntryLogWriter(
-            ServerConfiguration conf, LedgerDirsManager directories, NativeIO io, EntryLogger buffered, ByteBufAllocator allocator)
+            ServerConfiguration conf,
+            LedgerDirsManager directories,
+            NativeIO io,
+            EntryLogger buffered,
+            ByteBufAllocator allocator)
             throws IOException {
         this(
                 conf,

@@ -29,7 +29,10 @@ final class DirectIo extends NativeIOImpl {
             }
             return Optional.of(io);
         } catch (IOException | LinkageError | IllegalStateException e) {
-            LOG.info("The entry logs in {} use the page cache, because direct I/O is unavailable: {}", directory, e.toString());
+            LOG.info(
+                    "The entry logs in {} use the page cache, because direct I/O is unavailable: {}",
+                    directory,
+                    e.toString());
             return Optional.empty();
         } finally {
             Files.deleteIfExists(file);

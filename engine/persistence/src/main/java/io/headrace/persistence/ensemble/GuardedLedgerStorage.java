@@ -1,14 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import org.apache.bookkeeper.common.util.nativeio.NativeIO;
-import java.util.Optional;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +20,7 @@ import org.apache.bookkeeper.bookie.storage.EntryLogger;
 import org.apache.bookkeeper.bookie.storage.ldb.DbLedgerStorage;
 import org.apache.bookkeeper.bookie.storage.ldb.SingleDirectoryDbLedgerStorage;
 import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.common.util.nativeio.NativeIO;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.meta.LedgerManager;
 import org.apache.bookkeeper.net.BookieId;
@@ -109,7 +109,8 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
             int batchSize,
             long batchBytes)
             throws IOException {
-        Optional<NativeIO> direct = DirectIo.probe(ledgerDirs.getAllLedgerDirs().get(0).toPath());
+        Optional<NativeIO> direct =
+                DirectIo.probe(ledgerDirs.getAllLedgerDirs().get(0).toPath());
         EntryLogger selected = direct.isPresent()
                 ? new DirectEntryLogWriter(conf, ledgerDirs, direct.get(), entryLogger, allocator)
                 : entryLogger;

@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Map;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Keeps the memory in which a bookie receives entries. Netty frees a chunk as soon as it is empty. A few entries fill one of

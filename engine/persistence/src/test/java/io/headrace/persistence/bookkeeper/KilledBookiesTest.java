@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.log.Done;
 import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieProcess;
 import io.headrace.persistence.ensemble.TestZooKeeper;
+import io.headrace.testkit.disk.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import java.io.UncheckedIOException;
-import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -14,9 +12,11 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -69,7 +69,10 @@ final class DirectEntryLogWriterTest {
             for (long log : logger.getFlushedLogIds()) {
                 listed += logger.getEntryLogMetadata(log).getTotalSize();
             }
-            assertThat(listed).isEqualTo(entries.stream().mapToLong(entry -> Integer.BYTES + entry.length).sum());
+            assertThat(listed)
+                    .isEqualTo(entries.stream()
+                            .mapToLong(entry -> Integer.BYTES + entry.length)
+                            .sum());
         }
     }
 
@@ -78,13 +81,20 @@ final class DirectEntryLogWriterTest {
         try (EntryLogger logger = direct()) {
             Stream.of(1, 2, 3).forEach(unused -> add(logger, 100));
             long log = locations.get(0) >>> Integer.SIZE;
-            try (RandomAccessFile file = new RandomAccessFile(directory.resolve("current/" + log + ".log").toFile(), "rw")) {
+            try (RandomAccessFile file = new RandomAccessFile(
+                    directory.resolve("current/" + log + ".log").toFile(), "rw")) {
                 file.setLength(locations.get(2).intValue() + 50);
             }
 
-            assertThatIOException().isThrownBy(() -> logger.readEntry(LEDGER, 2, locations.get(2))).withMessageContaining("ends before");
-            assertThatIOException().isThrownBy(() -> logger.readEntry(LEDGER, 0, locations.get(1))).withMessageContaining("is not entry 0");
-            assertThatIOException().isThrownBy(() -> logger.readEntry(locations.get(0) + 200)).withMessageContaining("has the length");
+            assertThatIOException()
+                    .isThrownBy(() -> logger.readEntry(LEDGER, 2, locations.get(2)))
+                    .withMessageContaining("ends before");
+            assertThatIOException()
+                    .isThrownBy(() -> logger.readEntry(LEDGER, 0, locations.get(1)))
+                    .withMessageContaining("is not entry 0");
+            assertThatIOException()
+                    .isThrownBy(() -> logger.readEntry(locations.get(0) + 200))
+                    .withMessageContaining("has the length");
             assertThat(logger.getEntryLogMetadata(log).containsLedger(LEDGER)).isTrue();
         }
     }
@@ -145,7 +155,9 @@ final class DirectEntryLogWriterTest {
     private void assertReadable(EntryLogger logger) throws IOException {
         for (int i = 0; i < entries.size(); i++) {
             ByteBuf read = logger.readEntry(LEDGER, i, locations.get(i));
-            assertThat(Arrays.mismatch(ByteBufUtil.getBytes(read), entries.get(i))).as("first wrong byte of entry %d", i).isEqualTo(-1);
+            assertThat(Arrays.mismatch(ByteBufUtil.getBytes(read), entries.get(i)))
+                    .as("first wrong byte of entry %d", i)
+                    .isEqualTo(-1);
             read.release();
         }
     }

@@ -13,7 +13,9 @@ final class RequestBufferPoolTest {
     @Test
     void keepsOneChunkAfterBurst() {
         RequestBufferPool pool = RequestBufferPool.of(8 * MIB);
-        var burst = Stream.generate(() -> pool.allocator().directBuffer(MIB)).limit(23).toList();
+        var burst = Stream.generate(() -> pool.allocator().directBuffer(MIB))
+                .limit(23)
+                .toList();
         assertThat(pool.bytes()).isEqualTo(24 * MIB);
 
         burst.forEach(ByteBuf::release);
