@@ -304,7 +304,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Cluster tests use synthetic host names; see server.cluster.TestClusterNetwork. -->
+          <!-- Cluster tests use synthetic host names; see server.cluster.ProxyNetwork. -->
           <argLine>${test.compilers} ${test.access} -Djdk.net.hosts.file=${project.basedir}/src/test/resources/hosts -Dvertx.disableDnsResolver=true</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${distribution}</headrace.distribution>

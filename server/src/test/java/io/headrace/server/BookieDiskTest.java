@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.persistence.ensemble.BookieMember;
 import io.headrace.persistence.ensemble.EnsembleException;
 import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.testkit.disk.SmallDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

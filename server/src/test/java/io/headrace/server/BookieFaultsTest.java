@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.persistence.ensemble.BookieMember;
@@ -10,6 +9,7 @@ import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.server.node.ClusterNode;
 import io.headrace.server.ports.ServerAddresses;
 import io.headrace.server.settings.Settings;
+import io.headrace.testkit.disk.SmallDisk;
 import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
 import java.net.URI;

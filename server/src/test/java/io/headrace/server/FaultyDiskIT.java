@@ -1,10 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.server.health.HealthReporter;
+import io.headrace.testkit.disk.SmallDisk;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;

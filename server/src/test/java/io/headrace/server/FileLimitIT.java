@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import io.headrace.persistence.disk.InodeReserve;
 import io.headrace.persistence.journal.JournalLogStore;
 import io.headrace.persistence.journal.JournalOptions;
 import io.headrace.server.cluster.HdfsProcess;
+import io.headrace.testkit.disk.SmallDisk;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.core.Flowable;

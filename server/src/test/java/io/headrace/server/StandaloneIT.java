@@ -1,12 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static io.headrace.testkit.runner.HangLimit.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.headrace.server.partition.PartitionCounts;
+import io.headrace.testkit.disk.SmallDisk;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.vertx.core.json.JsonObject;

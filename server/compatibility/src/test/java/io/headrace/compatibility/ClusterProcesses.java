@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
@@ -25,7 +26,8 @@ final class ClusterProcesses implements Server {
     static ClusterProcesses start(String name, int nodes, Path logs) {
         Path data = ServerDirectories.createTemporary(name);
         try {
-            return new ClusterProcesses(data, ProcessCluster.startWithSeparateRoles(SPEC, nodes, data, logs));
+            return new ClusterProcesses(
+                    data, ProcessCluster.start(SPEC, ClusterLayout.sharedStorage(nodes), data, logs));
         } catch (RuntimeException e) {
             ServerDirectories.remove(data);
             throw e;

@@ -1,19 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.month;
 
-import io.headrace.persistence.ensemble.BookieMember;
-import io.headrace.persistence.ensemble.TestEnsemble;
-import io.headrace.server.Server;
 import io.headrace.server.cluster.HdfsProcess;
-import io.headrace.server.node.ClusterNode;
-import io.headrace.server.ports.ServerAddresses;
-import io.headrace.server.settings.Settings;
+import io.headrace.server.node.InProcessCluster;
 import io.headrace.testkit.process.ClusterSpec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -23,7 +17,7 @@ import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.LocatedFileStatus;
 import org.apache.hadoop.fs.RemoteIterator;
 
-/** Three nodes, three bookies and ZooKeeper in this JVM, and HDFS in another. */
+/** An {@link InProcessCluster} with three nodes, and HDFS in another JVM. */
 final class ClusterDeployment implements Deployment {
     /** Each step of the clock checkpoints every changed partition, so 27 of them would dominate the run. */
     private static final ClusterSpec SPEC =
@@ -33,34 +27,28 @@ final class ClusterDeployment implements Deployment {
 
     private final HdfsProcess hdfs;
     private final FileSystem storage;
-    private final TestEnsemble ensemble;
-    private final List<BookieMember> moreBookies = new ArrayList<>();
-    private final List<Settings> settings = new ArrayList<>();
-    private final List<Server<ServerAddresses>> nodes = new ArrayList<>();
+    private final InProcessCluster cluster;
 
     ClusterDeployment(Path directory, MonthClock clock) throws Exception {
         hdfs = new HdfsProcess(directory.resolve("hdfs"));
-        ensemble = TestEnsemble.start(directory.resolve("ensemble"));
-        for (int i = 1; i < NODES; i++) {
-            moreBookies.add(ensemble.startBookie(directory.resolve("bookie-" + i)));
-        }
+        cluster = new InProcessCluster(directory, SPEC);
+        cluster.setClock(clock);
+        cluster.startEnsemble();
         hdfs.run(HdfsProcess.Command.AWAIT_READY);
         storage = FileSystem.newInstance(hdfs.address(), new Configuration());
-        ClusterSpec spec = SPEC.with("tier2", hdfs.address().resolve("headrace").toString());
         for (int i = 0; i < NODES; i++) {
-            settings.add(clock.applyTo(spec.nodeSettings("node-" + i, directory, ensemble.connectString())));
-            nodes.add(ClusterNode.start(settings.get(i)));
+            cluster.startNode("tier2", hdfs.address().resolve("headrace").toString());
         }
     }
 
     @Override
     public URI controller() {
-        return URI.create("tcp://" + nodes.get(0).addresses().controller());
+        return URI.create("tcp://" + cluster.nodes().get(0).controller());
     }
 
     @Override
     public URI gateway() {
-        return URI.create("http://" + nodes.get(1).addresses().http());
+        return URI.create("http://" + cluster.nodes().get(1).http());
     }
 
     @Override
@@ -70,14 +58,12 @@ final class ClusterDeployment implements Deployment {
 
     @Override
     public void restart(Random random) {
-        int node = random.nextInt(NODES);
-        nodes.get(node).stop();
-        nodes.set(node, ClusterNode.start(settings.get(node)));
+        cluster.restartNode(random.nextInt(NODES));
     }
 
     @Override
     public List<Path> dataDirectories() {
-        return settings.stream().map(node -> node.get(Settings.DATA)).toList();
+        return cluster.dataDirectories();
     }
 
     @Override
@@ -98,9 +84,7 @@ final class ClusterDeployment implements Deployment {
 
     @Override
     public void close() throws IOException {
-        nodes.forEach(Server::stop);
-        moreBookies.forEach(BookieMember::close);
-        ensemble.close();
+        cluster.close();
         storage.close();
         hdfs.close();
     }

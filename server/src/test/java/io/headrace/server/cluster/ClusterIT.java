@@ -4,16 +4,14 @@ package io.headrace.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
-import io.headrace.server.cluster.FaultType.Layer;
+import io.headrace.testkit.process.ClusterLayout;
+import io.headrace.testkit.process.ClusterNetwork;
 import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.TestMember;
 import io.headrace.testkit.runner.TestTier;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -28,11 +26,6 @@ import org.slf4j.LoggerFactory;
 final class ClusterIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIT.class);
 
-    /** Prefix of the system properties for {@link #survivesRandomFaultCampaign}, which are listed in docs/reference/fault-testing.md. */
-    private static final String PROPERTIES = "headrace.faults.";
-
-    private static final Path REPORT = Path.of(property("report", "target/faults.md"));
-
     /** Matches the status line of a live node that owns no partitions. */
     private static final Pattern DRAINED = Pattern.compile("(?m)^node-0 +drain +\\S+ *$");
 
@@ -45,8 +38,8 @@ final class ClusterIT {
     void survivesProcessAndNetworkFaults() throws Exception {
         int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 40;
         ClusterSpec spec = ClusterSpec.defaults().with("session-timeout", "4s");
-        try (TestCluster cluster = TestCluster.start(
-                        temporary, TestClusterNetwork.proxied(), ClusterSetup.of(spec, SharedStorage.Type.FILES));
+        try (ObservedCluster cluster =
+                        ObservedCluster.start(temporary, new ProxyNetwork(temporary), ClusterSetup.of(spec, 3));
                 HeadraceClient writeClient = cluster.connect();
                 HeadraceClient readClient = cluster.connect();
                 ClusterTraffic traffic = new ClusterTraffic(writeClient, readClient, List.of(), slowdown)) {
@@ -83,7 +76,13 @@ final class ClusterIT {
         FaultPlan plan = FaultPlan.parse(
                 "corrupt-chunk,wiped-bookie-before-failover,rolled-back-bookie+hdfs-safe-mode,killed-bookie+killed-zookeeper");
         ClusterSpec spec = ClusterSpec.defaults().withPartitions(4, 1).withoutHazelcast();
-        try (TestCluster cluster = start(plan, spec, SharedStorage.Type.HDFS_EC, true);
+        ClusterSetup setup = new ClusterSetup(
+                ConfiguredCampaign.withShortDelays(spec),
+                ClusterLayout.separateRoles(3),
+                SharedStorage.Type.HDFS_EC,
+                false,
+                "");
+        try (ObservedCluster cluster = ObservedCluster.start(temporary, new ProxyNetwork(temporary), setup);
                 FaultCampaign campaign = new FaultCampaign(cluster, "", LOG::info)) {
             campaign.run(plan, new Random(1), Duration.ofHours(1));
         }
@@ -92,8 +91,8 @@ final class ClusterIT {
     @Test
     @Tag("soak")
     void growsFromThreeToFiveMachinesAndShrinksUnderLoad() throws Exception {
-        try (TestCluster cluster = TestCluster.start(
-                        temporary, TestClusterNetwork.direct(), ClusterSetup.growing(ClusterSpec.defaults()), 3);
+        try (ObservedCluster cluster = ObservedCluster.start(
+                        temporary, ClusterNetwork.LOOPBACK, ClusterSetup.of(ClusterSpec.defaults(), 5), 3);
                 HeadraceClient client = cluster.connect();
                 ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(), 4)) {
             traffic.start();
@@ -120,71 +119,9 @@ final class ClusterIT {
         }
     }
 
-    /** Runs a campaign of configurable length.  */
     @Test
     @Tag("soak")
     void survivesRandomFaultCampaign() throws Exception {
-        long seed = Long.getLong(PROPERTIES + "seed", System.nanoTime());
-        String quorums = property("quorums", "2/2/2");
-        String storageName = property("storage", "hdfs");
-        var storage =
-                SharedStorage.Type.valueOf(storageName.toUpperCase(Locale.ROOT).replace('-', '_'));
-        System.out.println("Fault seed: " + seed);
-        Random random = new Random(seed);
-        boolean separatesRoles = property("roles", "combined").equals("separate") || !quorums.equals("2/2/2");
-        FaultPlan plan = plan(random, storage, separatesRoles);
-        Files.writeString(REPORT, "### Seed " + seed + ", " + quorums + ", " + storageName + "\n\n");
-        ClusterSpec spec = ClusterSpec.defaults()
-                .withQuorums(quorums)
-                .with("cluster-manager", property("cluster-manager", "hazelcast"))
-                .with("session-timeout", property("session-timeout", "5s"));
-        try (TestCluster cluster = start(plan, spec, storage, separatesRoles);
-                FaultCampaign campaign = new FaultCampaign(cluster, property("pravega", ""), ClusterIT::report)) {
-            campaign.run(plan, random, Duration.ofMinutes(Integer.getInteger(PROPERTIES + "limit", 24 * 60)));
-            if (separatesRoles) {
-                campaign.exceedReplicationFactor();
-            }
-        } catch (Exception | AssertionError e) {
-            report("\nFailed: " + e + "\n\nLogs: " + temporary);
-            throw e;
-        }
-    }
-
-    private static FaultPlan plan(Random random, SharedStorage.Type storage, boolean separatesRoles) {
-        String rounds = property("plan", "");
-        if (!rounds.isEmpty()) {
-            return FaultPlan.parse(rounds);
-        }
-        return FaultPlan.random(
-                random,
-                Integer.getInteger(PROPERTIES + "count", 100),
-                separatesRoles,
-                fault -> fault.name().matches(property("only", ".*"))
-                        && (separatesRoles || !fault.name().endsWith(DiskFaults.BEFORE_FAILOVER))
-                        && (storage != SharedStorage.Type.FILES || fault.layer() != Layer.HDFS));
-    }
-
-    private TestCluster start(FaultPlan plan, ClusterSpec spec, SharedStorage.Type storage, boolean separatesRoles)
-            throws Exception {
-        ClusterSetup setup = new ClusterSetup(
-                TestMember.COUNT_PER_KIND,
-                spec.with("tier2-delay", "5s").with("bookie-timeout", property("bookie-timeout", "6s")),
-                storage,
-                separatesRoles,
-                plan.count(name -> name.startsWith(DiskFaults.FULL)) > 0,
-                "");
-        return TestCluster.start(temporary, TestClusterNetwork.proxied(), setup);
-    }
-
-    private static String property(String name, String defaultValue) {
-        return System.getProperty(PROPERTIES + name, defaultValue);
-    }
-
-    private static void report(String line) {
-        try {
-            Files.writeString(REPORT, line + "\n", StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
-        }
+        new ConfiguredCampaign(temporary, false).run();
     }
 }

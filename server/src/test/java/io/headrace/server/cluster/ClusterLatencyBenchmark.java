@@ -2,7 +2,10 @@
 package io.headrace.server.cluster;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.testkit.process.ClusterLayout;
+import io.headrace.testkit.process.ClusterNetwork;
 import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.TestMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,6 +13,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -22,6 +26,7 @@ final class ClusterLatencyBenchmark {
     private static final ClusterSpec SPEC = ClusterSpec.defaults().with("event-loops", "");
 
     private static final int ROUNDS = 3;
+    private static final int MAX_MACHINES = 6;
     private static final int EVENT_BYTES = 100;
     private static final int EVENTS_PER_SECOND = 2_000;
     private static final long SETTLE_SECONDS = 5;
@@ -43,8 +48,8 @@ final class ClusterLatencyBenchmark {
 
     /** Measures the effect of killing and draining each of three nodes, and then of adding three more. */
     private static void measureMembershipChanges(Path directory) throws Exception {
-        try (TestCluster cluster =
-                        TestCluster.start(directory, TestClusterNetwork.direct(), ClusterSetup.growing(SPEC), 3);
+        try (ObservedCluster cluster = ObservedCluster.start(
+                        directory, ClusterNetwork.LOOPBACK, ClusterSetup.of(SPEC, MAX_MACHINES), 3);
                 HeadraceClient client = cluster.connect();
                 ConstantRateWriter writer =
                         ConstantRateWriter.start(client, "steady", EVENT_BYTES, EVENTS_PER_SECOND)) {
@@ -53,14 +58,20 @@ final class ClusterLatencyBenchmark {
             settle(writer);
             printRow("Maximum write latency in steady state", "%d ms", writer.maxLatencyMillis());
 
-            List<Long> failoverMillis = new ArrayList<>();
-            for (int round = 0; round < ROUNDS; round++) {
-                failoverMillis.add(killOne(cluster, writer, TestMember.node(round)));
+            for (String mode : List.of("follower", "leader")) {
+                List<Long> failoverMillis = new ArrayList<>();
+                for (int round = 0; round < ROUNDS; round++) {
+                    TestMember victim = cluster.members(TestMember.Kind.ZOOKEEPER).stream()
+                            .filter(server -> cluster.modeOf(server).equals(Optional.of(mode)))
+                            .findFirst()
+                            .orElseThrow();
+                    failoverMillis.add(killOne(cluster, writer, cluster.layout().processOf(victim)));
+                }
+                printRow(
+                        "Time until writes resume on all segments after kill -9 of a process with a ZooKeeper " + mode,
+                        "%s ms",
+                        formatSorted(failoverMillis));
             }
-            printRow(
-                    "Time until writes resume on all segments after a node is killed (kill -9)",
-                    "%s ms",
-                    formatSorted(failoverMillis));
 
             List<Long> latencies = new ArrayList<>();
             for (int round = 0; round < ROUNDS; round++) {
@@ -71,10 +82,10 @@ final class ClusterLatencyBenchmark {
         }
     }
 
-    private static void measureGrowth(TestCluster cluster, ConstantRateWriter writer) throws Exception {
+    private static void measureGrowth(ObservedCluster cluster, ConstantRateWriter writer) throws Exception {
         List<Long> durations = new ArrayList<>();
         List<Long> latencies = new ArrayList<>();
-        for (int node = TestMember.COUNT_PER_KIND; node < TestMember.MAX_NODES; node++) {
+        for (int node = ClusterLayout.MEMBERS; node < MAX_MACHINES; node++) {
             settle(writer);
             long startNanos = System.nanoTime();
             cluster.start(TestMember.node(node));
@@ -91,10 +102,8 @@ final class ClusterLatencyBenchmark {
     private static void measureLargeLogFailover(Path directory) throws Exception {
         ClusterSpec delayedTiering =
                 SPEC.withPartitions(4, 1).with("tier2-delay", "1h").with("tier2-lag-mib", "16384");
-        try (TestCluster cluster = TestCluster.start(
-                        directory,
-                        TestClusterNetwork.direct(),
-                        ClusterSetup.of(delayedTiering, SharedStorage.Type.FILES));
+        try (ObservedCluster cluster = ObservedCluster.start(
+                        directory, ClusterNetwork.LOOPBACK, ClusterSetup.of(delayedTiering, ClusterLayout.MEMBERS));
                 HeadraceClient client = cluster.connect();
                 ConstantRateWriter writer = ConstantRateWriter.start(client, "long", EVENT_BYTES, EVENTS_PER_SECOND)) {
             List<Long> failoverMillis = new ArrayList<>();
@@ -114,23 +123,23 @@ final class ClusterLatencyBenchmark {
         }
     }
 
-    private static long killOne(TestCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
+    private static long killOne(ObservedCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
         settle(writer);
         cluster.process(node).kill();
         long millis = writer.millisUntilAllAcknowledged(System.nanoTime());
         cluster.start(node);
-        cluster.awaitBalanced(TestMember.COUNT_PER_KIND);
+        cluster.awaitBalanced(ClusterLayout.MEMBERS);
         return millis;
     }
 
-    private static long drainOne(TestCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
+    private static long drainOne(ObservedCluster cluster, ConstantRateWriter writer, TestMember node) throws Exception {
         settle(writer);
         cluster.command("drain", node.host());
         cluster.awaitBalanced(2);
         writer.millisUntilAllAcknowledged(System.nanoTime());
         long maxLatency = writer.maxLatencyMillis();
         cluster.command("weigh", node.host(), "1");
-        cluster.awaitBalanced(TestMember.COUNT_PER_KIND);
+        cluster.awaitBalanced(ClusterLayout.MEMBERS);
         return maxLatency;
     }
 

@@ -32,13 +32,13 @@ final class ColdStreamFixture {
     private static final int DAMAGED = 150;
     private static final int END = 200;
 
-    private final TestCluster cluster;
+    private final ObservedCluster cluster;
     private final HeadraceClient client;
     private final List<EventClient> readers;
     private final Deque<StreamName> unused = new ArrayDeque<>();
     private final Map<StreamName, Path> chunks = new HashMap<>();
 
-    ColdStreamFixture(TestCluster cluster, HeadraceClient client, List<EventClient> readers) {
+    ColdStreamFixture(ObservedCluster cluster, HeadraceClient client, List<EventClient> readers) {
         this.cluster = cluster;
         this.client = client;
         this.readers = readers;

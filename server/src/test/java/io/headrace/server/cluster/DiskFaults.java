@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import io.headrace.testkit.disk.SmallDisk;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +9,9 @@ import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.server.cluster.FaultType.Steps;
 import io.headrace.server.cluster.Workload.Work;
+import io.headrace.testkit.disk.SmallDisk;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.process.TestMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ final class DiskFaults {
     /** The nodes get no chance to replace the bookie, so they recover their open ledgers from the damaged disk. */
     private static FaultType beforeFailover(String name, DiskChange change) {
         return new FaultType(name + BEFORE_FAILOVER, Layer.CLUSTER, context -> {
-            TestCluster cluster = context.cluster();
+            ObservedCluster cluster = context.cluster();
             TestMember bookie = context.victim(TestMember.Kind.BOOKIE);
             TestMember node = context.victim(TestMember.Kind.NODE);
             Work damage = change.prepare(context, bookie);
@@ -95,7 +96,7 @@ final class DiskFaults {
 
     /** Starts a process. If a bookie rejects its directory, follows the advice in its error message. */
     private static void restart(Context context, TestMember victim) throws Exception {
-        TestCluster cluster = context.cluster();
+        ObservedCluster cluster = context.cluster();
         cluster.launch(victim);
         ServerProcess process = cluster.process(victim);
         eventually(process, () -> !process.isAlive() || !process.output().isEmpty());
@@ -113,7 +114,7 @@ final class DiskFaults {
     }
 
     private static Work rollBack(Context context, TestMember victim) throws Exception {
-        TestCluster cluster = context.cluster();
+        ObservedCluster cluster = context.cluster();
         Path data = cluster.dataDirectory(victim);
         cluster.process(victim).signal("STOP");
         Path backup = DirectoryTrees.copy(data, cluster.directory().resolve("backup-of-" + victim));
@@ -160,14 +161,14 @@ final class DiskFaults {
     }
 
     private static Steps fill(Context context, TestMember victim) {
-        TestCluster cluster = context.cluster();
+        ObservedCluster cluster = context.cluster();
         SmallDisk disk = cluster.disk(victim);
         Path filler = disk.path().resolve("filler");
         return new Steps(
                 () -> {
                     // Shrinking the disk first is much faster than filling all of it.
                     int freeMib = (int) (Files.getFileStore(disk.path()).getUsableSpace() >> 20);
-                    disk.resize(TestCluster.DISK_MIB - freeMib + SLACK_MIB);
+                    disk.resize(ObservedCluster.DISK_MIB - freeMib + SLACK_MIB);
                     disk.fill(Files.createDirectory(filler).resolve("zeros"));
                 },
                 () -> {
@@ -176,12 +177,13 @@ final class DiskFaults {
                 },
                 () -> {
                     DirectoryTrees.delete(filler);
-                    disk.resize(TestCluster.DISK_MIB);
+                    disk.resize(ObservedCluster.DISK_MIB);
                     ServerProcess process = cluster.process(victim);
                     // BookKeeper and ZooKeeper exit, after an unknown delay, if they fail to write their journals.
-                    switch (cluster.processOf(victim).equals(cluster.processOf(TestMember.zooKeeper(victim.number())))
-                            ? TestMember.Kind.ZOOKEEPER
-                            : victim.kind()) {
+                    switch (cluster.layout()
+                            .membersOf(cluster.layout().processOf(victim))
+                            .get(0)
+                            .kind()) {
                         case NODE ->
                             assertThat(process.isAlive())
                                     .as("%s is running", victim)

@@ -4,7 +4,10 @@ package io.headrace.server.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.testkit.process.ClusterLayout;
+import io.headrace.testkit.process.ClusterNetwork;
 import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.TestMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,14 +37,13 @@ final class EnduranceIT {
 
     /** The cache is small, so that it fills early. */
     private static final ClusterSetup SETUP = new ClusterSetup(
-            TestMember.COUNT_PER_KIND,
             ClusterSpec.defaults().withPartitions(4, 1).with("cache-mib", "16").with("tier2-delay", "5s"),
+            ClusterLayout.machines(ClusterLayout.MEMBERS),
             SharedStorage.Type.FILES,
-            false,
             false,
             ProcessUsage.JAVA_OPTION);
 
-    private static final List<TestMember> MEASURED = SETUP.processes();
+    private static final List<TestMember> MEASURED = SETUP.layout().processes();
 
     private final UsageHistory history = new UsageHistory();
 
@@ -51,11 +53,11 @@ final class EnduranceIT {
 
     @Test
     void keepsResourceUsageFlatUnderMixedWorkload() throws Exception {
-        try (TestCluster cluster = TestCluster.start(temporary, TestClusterNetwork.direct(), SETUP);
+        try (ObservedCluster cluster = ObservedCluster.start(temporary, ClusterNetwork.LOOPBACK, SETUP);
                 HeadraceClient client = cluster.connect();
                 EventClient webSocket = new WebSocketEventClient(cluster.gateways());
                 ClusterTraffic traffic = new ClusterTraffic(client, client, List.of(webSocket), SLOWDOWN)) {
-            cluster.awaitBalanced(SETUP.nodes());
+            cluster.awaitBalanced(MEASURED.size());
             traffic.add(new StreamChurnWorkload(cluster, webSocket));
             traffic.start();
             long start = System.nanoTime();
@@ -78,11 +80,12 @@ final class EnduranceIT {
         }
     }
 
-    private void measure(TestCluster cluster) throws Exception {
+    private void measure(ObservedCluster cluster) throws Exception {
         cluster.assertAllRunning();
         history.add("ledgers", cluster.ledgers().ledgers().size(), LEDGER_TOLERANCE);
         for (TestMember member : MEASURED) {
-            ProcessUsage usage = ProcessUsage.of(cluster.process(member).pid(), cluster.logDirectory(member));
+            Path histograms = Files.createDirectories(temporary.resolve("logs").resolve(member.host()));
+            ProcessUsage usage = ProcessUsage.of(cluster.process(member).pid(), histograms);
             history.add(member + " live heap (MiB)", usage.heapMib(), 12);
             history.add(member + " direct memory (MiB)", usage.directMib(), 32);
             // Compiled code and the pages of preallocated caches become resident gradually.

@@ -1,17 +1,20 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Steps;
+import io.headrace.testkit.process.TestMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,22 +25,25 @@ final class FaultCampaign implements AutoCloseable {
     /** Divides the workload rates, so that several campaigns can share a small machine. */
     private static final int SLOWDOWN = 80;
 
-    private final TestCluster cluster;
+    private final ObservedCluster cluster;
     private final Consumer<String> report;
     private final HeadraceClient client;
     private final List<EventClient> otherClients = new ArrayList<>();
     private final ClusterTraffic traffic;
     private final ColdStreamFixture coldStreams;
+    private Optional<MachineOracle> oracle = Optional.empty();
     private int injected;
 
     /** @param pravegaClassPath see {@link PravegaEventClient}; empty to run without that client */
-    FaultCampaign(TestCluster cluster, String pravegaClassPath, Consumer<String> report) throws IOException {
+    FaultCampaign(ObservedCluster cluster, String pravegaClassPath, Consumer<String> report) throws IOException {
         this.cluster = cluster;
         this.report = report;
         client = cluster.connect(Duration.ofMinutes(5));
-        otherClients.add(new WebSocketEventClient(cluster.gateways()));
-        if (!pravegaClassPath.isEmpty()) {
-            otherClients.add(new PravegaEventClient(cluster, pravegaClassPath));
+        if (cluster.network() instanceof ProxyNetwork) {
+            otherClients.add(new WebSocketEventClient(cluster.gateways()));
+            if (!pravegaClassPath.isEmpty()) {
+                otherClients.add(new PravegaEventClient(cluster, pravegaClassPath));
+            }
         }
         traffic = new ClusterTraffic(client, client, otherClients, SLOWDOWN);
         coldStreams = new ColdStreamFixture(cluster, client, otherClients);
@@ -52,6 +58,11 @@ final class FaultCampaign implements AutoCloseable {
         long start = System.nanoTime();
         coldStreams.create(plan.count(name -> name.endsWith(SharedStorageFaults.CHUNK)));
         traffic.start();
+        if (cluster.network() instanceof NamespaceNetwork) {
+            Duration patience = Duration.ofSeconds(Long.getLong(ConfiguredCampaign.PROPERTIES + "wait", HANG_SECONDS));
+            oracle = Optional.of(new MachineOracle(cluster, traffic, client, patience));
+            cluster.awaitHealed();
+        }
         traffic.awaitProgressOfAllClients();
         report.accept("| faults so far | fault | details | seconds | longest pauses, in ms |\n|---|---|---|---|---|");
         for (List<FaultType> round : plan.rounds()) {
@@ -59,10 +70,12 @@ final class FaultCampaign implements AutoCloseable {
                 runRound(round, new Random(random.nextLong()));
             }
         }
+        oracle.ifPresent(MachineOracle::close);
         traffic.finish();
         cluster.crashAndWipe(cluster.members(TestMember.Kind.NODE));
         traffic.check();
         report.accept("\nVerified after " + injected + " faults: " + traffic.totals() + ".");
+        oracle.ifPresent(MachineOracle::assertNoFailures);
     }
 
     private void runRound(List<FaultType> round, Random random) throws Exception {
@@ -74,7 +87,7 @@ final class FaultCampaign implements AutoCloseable {
         injected += faults.size();
         traffic.resetStats();
         try {
-            injectAndRepair(faults, new Context(cluster, traffic, coldStreams, random, details::add));
+            injectAndRepair(faults, new Context(cluster, traffic, coldStreams, oracle, random, details::add));
             traffic.awaitProgressOfAllClients();
             // The next fault is within the replication factor only after the cluster has healed itself.
             cluster.awaitHealed();
@@ -132,6 +145,7 @@ final class FaultCampaign implements AutoCloseable {
 
     @Override
     public void close() {
+        oracle.ifPresent(MachineOracle::close);
         traffic.close();
         otherClients.forEach(EventClient::close);
         client.close();

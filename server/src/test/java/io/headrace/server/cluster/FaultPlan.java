@@ -20,7 +20,10 @@ record FaultPlan(List<List<FaultType>> rounds) {
     private static final int OVERLAP_ODDS = 2;
 
     private static final List<FaultType> TYPES = Stream.of(
-                    Stream.of(Fault.values()).map(FaultType::of).toList(), DiskFaults.all(), SharedStorageFaults.all())
+                    Stream.of(Fault.values()).map(FaultType::of).toList(),
+                    DiskFaults.all(),
+                    SharedStorageFaults.all(),
+                    MachineFaults.all())
             .flatMap(List::stream)
             .toList();
 
@@ -38,6 +41,11 @@ record FaultPlan(List<List<FaultType>> rounds) {
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown fault " + name + "; choose from "
                         + TYPES.stream().map(FaultType::name).toList()));
+    }
+
+    /** Returns the number of fault types that a predicate selects. */
+    static int countTypes(Predicate<FaultType> selected) {
+        return (int) TYPES.stream().filter(selected).count();
     }
 
     /** Draws {@code count} faults. No type is repeated before all selected types have been drawn. */

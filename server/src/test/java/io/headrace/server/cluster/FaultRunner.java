@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import io.headrace.server.cluster.TestMember.Kind;
+import io.headrace.testkit.process.TestMember;
+import io.headrace.testkit.process.TestMember.Kind;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +13,7 @@ final class FaultRunner {
     /** Far above the normal failover time. A longer pause means that a client or node waited for the wrong timeout. */
     private static final Duration MAX_PAUSE = Duration.ofSeconds(60);
 
-    private final TestCluster cluster;
+    private final ObservedCluster cluster;
     private final ClusterTraffic traffic;
     private final Consumer<String> report;
 
@@ -20,7 +21,7 @@ final class FaultRunner {
      * @param report receives one table row per fault: its name, its duration in seconds, and the longest pauses in
      *     milliseconds
      */
-    FaultRunner(TestCluster cluster, ClusterTraffic traffic, Consumer<String> report) {
+    FaultRunner(ObservedCluster cluster, ClusterTraffic traffic, Consumer<String> report) {
         this.cluster = cluster;
         this.traffic = traffic;
         this.report = report;
@@ -50,7 +51,7 @@ final class FaultRunner {
     void restartAllNodes() throws Exception {
         long startNanos = System.nanoTime();
         traffic.resetStats();
-        for (TestMember node : TestMember.all(Kind.NODE).toList()) {
+        for (TestMember node : cluster.members(Kind.NODE)) {
             cluster.process(node).terminate();
             cluster.process(node).awaitExit();
             cluster.start(node);

@@ -2,10 +2,14 @@
 package io.headrace.server.cluster;
 
 import io.headrace.server.cluster.Workload.Work;
+import io.headrace.testkit.process.TestMember;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A fault that a campaign can inject.
@@ -24,18 +28,24 @@ record FaultType(String name, Layer layer, Preparation preparation) {
         ZOOKEEPER,
         HDFS,
         /** Involves several layers itself, and does not overlap with other faults. */
-        CLUSTER;
+        CLUSTER,
+        /** Needs a {@link NamespaceNetwork}, and does not overlap with other faults. */
+        MACHINE;
 
         static Layer of(TestMember.Kind kind) {
             return valueOf(kind.name());
         }
     }
 
-    /** @param note adds a detail, such as the victim, to the report */
+    /**
+     * @param oracle present in a {@link NamespaceNetwork}
+     * @param note adds a detail, such as the victim, to the report
+     */
     record Context(
-            TestCluster cluster,
+            ObservedCluster cluster,
             ClusterTraffic traffic,
             ColdStreamFixture coldStreams,
+            Optional<MachineOracle> oracle,
             Random random,
             Consumer<String> note) {
         TestMember victim(TestMember.Kind kind) {
@@ -63,7 +73,7 @@ record FaultType(String name, Layer layer, Preparation preparation) {
     /** A process or network fault. */
     static FaultType of(Fault fault) {
         return new FaultType(fault.name(), Layer.of(fault.kind), context -> {
-            TestMember victim = context.cluster().processOf(context.victim(fault.kind));
+            TestMember victim = context.cluster().layout().processOf(context.victim(fault.kind));
             return new Steps(
                     () -> fault.inject(context.cluster(), victim),
                     () -> fault.hold(context.traffic()),
@@ -75,7 +85,6 @@ record FaultType(String name, Layer layer, Preparation preparation) {
     boolean mayOverlap(FaultType other, boolean separatesRoles) {
         return (separatesRoles || layer == Layer.HDFS || other.layer == Layer.HDFS)
                 && layer != other.layer
-                && layer != Layer.CLUSTER
-                && other.layer != Layer.CLUSTER;
+                && Stream.of(layer, other.layer).noneMatch(EnumSet.of(Layer.CLUSTER, Layer.MACHINE)::contains);
     }
 }

@@ -29,10 +29,6 @@ final class HealthProbe {
         this.nodes = nodes;
     }
 
-    void awaitHealthy() throws InterruptedException {
-        await("no problems", List::isEmpty);
-    }
-
     void awaitProblem(String kind) throws InterruptedException {
         await(kind, problems -> contains(problems, kind));
     }

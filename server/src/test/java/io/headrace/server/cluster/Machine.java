@@ -3,7 +3,6 @@ package io.headrace.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.testkit.process.ServerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -11,30 +10,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
-/** A network namespace and a directory, in which the process of one machine runs. */
+/** A network namespace and a directory for the process of one machine. */
 final class Machine implements AutoCloseable {
     /** The address of the test process, which must itself run in a private namespace. */
     static final String HUB = "198.18.0.1";
 
     private static final AtomicInteger LAST_HOST = new AtomicInteger(1);
 
-    private final String name;
     private final Path directory;
     private final String address;
 
     /** Keeps the namespace alive. It exits with this JVM, which holds its standard input. */
     private final Process holder;
 
-    private @Nullable ServerProcess process;
-
     /** Connects a machine to the hub, at an address that has not been used before. */
-    Machine(String name, Path directory) throws IOException, InterruptedException {
+    Machine(Path directory) throws IOException, InterruptedException {
         int host = LAST_HOST.incrementAndGet();
-        this.name = name;
         this.directory = Files.createDirectories(directory);
         this.address = "198.18." + host / 256 + "." + host % 256;
         holder = new ProcessBuilder("unshare", "--net", "sh", "-c", "echo && exec cat").start();
@@ -73,10 +66,6 @@ final class Machine implements AutoCloseable {
         run("nsenter --net --target " + holder.pid() + " " + command);
     }
 
-    String name() {
-        return name;
-    }
-
     String address() {
         return address;
     }
@@ -85,19 +74,11 @@ final class Machine implements AutoCloseable {
         return directory;
     }
 
-    boolean isStarted() {
-        return process != null;
-    }
-
-    ServerProcess process() {
-        return Objects.requireNonNull(process);
-    }
-
-    void launch(ProcessBuilder command, Path logs) {
+    /** Makes a command run on this machine. */
+    void enter(ProcessBuilder command) {
         command.command().addAll(0, List.of("nsenter", "--net", "--target", Long.toString(holder.pid())));
         command.environment()
                 .put("SYNC_DELAY_FILE", directory.resolve("sync-delay").toString());
-        process = ServerProcess.start(command, logs, name);
     }
 
     /**
@@ -124,29 +105,14 @@ final class Machine implements AutoCloseable {
         }
     }
 
-    void signal(String signal) {
-        if (process != null && process.isAlive()) {
-            process.signal(signal);
-        }
-    }
-
-    /** Ends all faults, but does not restart the process. */
+    /** Ends all faults. */
     void repair() throws IOException, InterruptedException {
         runInside("nft flush ruleset");
         delaySyncs(Duration.ZERO);
-        signal("CONT");
-    }
-
-    void powerOff() {
-        if (process != null) {
-            process.kill();
-            process = null;
-        }
     }
 
     @Override
     public void close() {
-        powerOff();
         holder.destroyForcibly();
     }
 }

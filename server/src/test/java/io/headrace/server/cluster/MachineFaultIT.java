@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the {@link MachineCampaign}. Its namespaces confine all traffic and mounts, and end all its processes with it. */
+/** Injects the {@link MachineFaults}. Its namespaces confine all traffic and mounts, and end all its processes with it. */
 @Tag("soak")
 final class MachineFaultIT {
     @Test
@@ -25,20 +25,23 @@ final class MachineFaultIT {
                 "-XX:+UseSerialGC",
                 "-Dvertx.disableDnsResolver=true",
                 "-Dsun.net.inetaddr.ttl=1",
-                "-Djdk.net.hosts.file=" + directory.resolve("hosts")));
+                "-Djdk.net.hosts.file=" + NamespaceNetwork.hostsFile(directory)));
         System.getProperties().stringPropertyNames().stream()
                 .filter(name -> name.matches("(headrace|logback)\\..*"))
                 .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));
         command.addAll(List.of(
-                "-cp", System.getProperty("java.class.path"), MachineCampaign.class.getName(), directory.toString()));
-        Path report = Path.of("target", "machine-faults.log");
+                "-cp",
+                System.getProperty("java.class.path"),
+                ConfiguredCampaign.class.getName(),
+                directory.toString()));
+        Path log = Path.of("target", "machine-faults.log");
         Process campaign = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(report.toFile())
+                .redirectOutput(log.toFile())
                 .start();
         try {
             assertThat(campaign.waitFor())
-                    .as("logs are in %s:%n%s", directory, Files.readString(report))
+                    .as("logs are in %s:%n%s", directory, Files.readString(log))
                     .isZero();
         } finally {
             campaign.destroyForcibly();

@@ -5,164 +5,261 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.platform.DaemonThreads;
+import io.headrace.server.cluster.FaultType.Context;
+import io.headrace.server.cluster.FaultType.Layer;
+import io.headrace.server.cluster.FaultType.Steps;
+import io.headrace.testkit.process.ClusterLayout;
+import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.process.TestMember;
+import io.headrace.testkit.process.TestMember.Kind;
 import io.headrace.verticles.cluster.ClusterView;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The machine faults, each with its expectations. The campaign repairs and restarts the machines afterwards. */
+/** The faults of machines in a {@link NamespaceNetwork}, each with its expectations. An instance serves one round. */
 final class MachineFaults {
+    /** Suffix of the faults that need HDFS. */
+    static final String NO_STORAGE = "no-storage";
+
     private static final String LOST_BOOKIE = "bookie_(unresponsive|missing)";
     private static final Duration SLOW_SYNC = Duration.ofSeconds(1);
     private static final Duration SHARED_FAULT_TIME = Duration.ofSeconds(20);
     private static final int BUSY_THREADS_PER_CPU = 4;
 
-    interface Injector {
-        void inject(Machine victim) throws Exception;
+    private interface Injector {
+        void inject(MachineFaults round) throws Exception;
     }
 
-    private final MachineCluster cluster;
+    private final ObservedCluster cluster;
+    private final NamespaceNetwork network;
     private final MachineOracle oracle;
-    private final SharedStorage storage;
+    private final List<TestMember> machines;
+    private final TestMember victim;
 
-    MachineFaults(MachineCluster cluster, MachineOracle oracle, SharedStorage storage) {
-        this.cluster = cluster;
-        this.oracle = oracle;
-        this.storage = storage;
+    private MachineFaults(String fault, Context context) {
+        this.cluster = context.cluster();
+        this.oracle =
+                context.oracle().orElseThrow(() -> new IllegalStateException(fault + " needs network namespaces"));
+        this.network = (NamespaceNetwork) cluster.network();
+        this.machines = cluster.layout().processes();
+        this.victim = selectVictim(fault, context.random());
     }
 
-    Injector named(String name) {
-        return switch (name) {
-            case "killed-node" -> this::killNode;
-            case "vanished", "vanished-leader", "vanished-follower" -> this::vanishAndReturnElsewhere;
-            case "suspended", "suspended-leader", "suspended-follower" -> this::suspend;
-            case "cloned" -> this::cloneWhileRunning;
-            case "replaced" -> this::replaceWhileSuspended;
-            case "no-inbound" -> victim -> loseTraffic(victim, "input", "iif eth0");
-            case "no-outbound" -> victim -> loseTraffic(victim, "output", "oif eth0");
-            case "no-bookies" -> this::cutOffFromBookies;
-            case "no-storage" -> this::cutOffFromStorage;
-            case "slow-disk" -> this::slowDownDisk;
-            case "hung-disk" -> this::hangDisk;
-            case "lost-bookie" -> this::loseBookie;
-            case "power-failure" -> this::failPower;
-            case "all-no-bookies" -> victim -> cutAllOffFromBookies();
-            case "all-no-storage" -> victim -> loseSessionsDuringStorageOutage();
-            case "cpu-overload" -> victim -> overloadCpus();
-            default ->
-                throw new IllegalArgumentException("unknown fault " + name + "; see docs/reference/fault-testing.md");
-        };
+    static List<FaultType> all() {
+        return List.of(
+                fault("killed", MachineFaults::kill),
+                fault("vanished-leader", MachineFaults::vanishAndReturnElsewhere),
+                fault("vanished-follower", MachineFaults::vanishAndReturnElsewhere),
+                fault("suspended-leader", MachineFaults::suspend),
+                fault("suspended-follower", MachineFaults::suspend),
+                fault("cloned", MachineFaults::cloneWhileRunning),
+                fault("replaced", MachineFaults::replaceWhileSuspended),
+                fault("no-inbound", round -> round.loseTraffic("input", "iif eth0")),
+                fault("no-outbound", round -> round.loseTraffic("output", "oif eth0")),
+                fault("no-bookies", MachineFaults::cutOffFromBookies),
+                fault(NO_STORAGE, MachineFaults::cutOffFromStorage),
+                fault("slow-disk", MachineFaults::slowDownDisk),
+                fault("hung-disk", MachineFaults::hangDisk),
+                fault("lost-bookie", MachineFaults::loseBookie),
+                fault("power-failure", MachineFaults::failPower),
+                fault("all-no-bookies", MachineFaults::cutAllOffFromBookies),
+                fault("all-" + NO_STORAGE, MachineFaults::loseSessionsDuringStorageOutage),
+                fault("cpu-overload", MachineFaults::overloadCpus));
     }
 
-    private void killNode(Machine victim) throws Exception {
-        victim.powerOff();
+    private static FaultType fault(String name, Injector injector) {
+        return new FaultType(name, Layer.MACHINE, context -> {
+            MachineFaults round = new MachineFaults(name, context);
+            return new Steps(() -> context.note().accept(round.observe(name, injector)), () -> {}, round::repair);
+        });
+    }
+
+    /** Prefers a machine with partitions. A node has none for two minutes after several failures. */
+    private TestMember selectVictim(String fault, Random random) {
+        List<TestMember> candidates = new ArrayList<>(machines);
+        if (fault.matches(".*-(leader|follower)")) {
+            candidates.removeIf(machine -> !fault.endsWith(roleOf(machine)));
+        }
+        Collections.shuffle(candidates, random);
+        ClusterView view = cluster.view();
+        return candidates.stream()
+                .filter(machine -> view.owners().containsValue(machine.host()))
+                .findFirst()
+                .orElse(candidates.get(0));
+    }
+
+    private String roleOf(TestMember machine) {
+        return machine.number() < ClusterLayout.MEMBERS
+                ? cluster.modeOf(TestMember.zooKeeper(machine.number())).orElse("unavailable")
+                : "no ZooKeeper";
+    }
+
+    private String observe(String fault, Injector injector) throws Exception {
+        ClusterView before = cluster.view();
+        String label = "%s (%s, %d partitions): "
+                .formatted(
+                        victim,
+                        roleOf(victim),
+                        Collections.frequency(before.owners().values(), victim.host()));
+        oracle.beginRound();
+        try {
+            injector.inject(this);
+        } catch (AssertionError e) {
+            oracle.fail(fault, e);
+        }
+        ClusterView after = cluster.view();
+        others().stream()
+                .map(TestMember::host)
+                .filter(node -> after.incarnationOf(node) != before.incarnationOf(node))
+                .forEach(node -> oracle.observe(node + " lost its session"));
+        return label + oracle.observations();
+    }
+
+    private void repair() throws Exception {
+        for (TestMember machine : machines) {
+            network.machineOf(machine).repair();
+        }
+        cluster.startedProcesses().stream()
+                .map(cluster::process)
+                .filter(ServerProcess::isAlive)
+                .forEach(process -> process.signal("CONT"));
+        startMissing(machines);
+    }
+
+    private void startMissing(List<TestMember> targets) {
+        cluster.start(targets.stream()
+                .filter(machine -> !cluster.startedProcesses().contains(machine))
+                .toList());
+    }
+
+    private List<TestMember> others() {
+        return machines.stream().filter(machine -> !machine.equals(victim)).toList();
+    }
+
+    private void kill() throws Exception {
+        cluster.powerOff(victim);
         oracle.awaitProgress();
     }
 
-    private void vanishAndReturnElsewhere(Machine victim) throws Exception {
-        victim.isolate();
-        victim.powerOff();
+    private void vanishAndReturnElsewhere() throws Exception {
+        Machine vanished = network.machineOf(victim);
+        vanished.isolate();
+        cluster.powerOff(victim);
         oracle.awaitProgress();
         oracle.awaitReport(victim, LOST_BOOKIE);
-        cluster.replaceWith(new Machine(victim.name(), victim.directory()));
-        cluster.start(cluster.machines());
-        oracle.awaitHealed();
+        network.replace(victim, new Machine(vanished.directory()));
+        startMissing(machines);
+        cluster.awaitHealed();
         // Without another bookie, writes depend on the new address.
-        cluster.machinesExcept(victim).get(0).signal("STOP");
+        cluster.process(others().get(0)).signal("STOP");
         oracle.awaitAllKeys();
     }
 
-    private void suspend(Machine victim) throws Exception {
-        victim.isolate();
-        victim.signal("STOP");
+    private void suspend() throws Exception {
+        network.machineOf(victim).isolate();
+        cluster.process(victim).signal("STOP");
         oracle.awaitProgress();
         oracle.awaitReport(victim, LOST_BOOKIE);
     }
 
-    private void cloneWhileRunning(Machine victim) throws Exception {
-        victim.signal("STOP");
-        try (Machine clone = cluster.copy(victim)) {
-            victim.signal("CONT");
-            oracle.awaitHealed();
-            cluster.launch(clone);
-            awaitRejected(clone);
+    private void cloneWhileRunning() throws Exception {
+        cluster.process(victim).signal("STOP");
+        try (Machine copy = network.copy(victim)) {
+            cluster.process(victim).signal("CONT");
+            cluster.awaitHealed();
+            try (ServerProcess clone = cluster.launchDuplicate(
+                    victim, (settings, command) -> network.placeOn(copy, victim, settings, command))) {
+                awaitRejected(clone);
+            }
             oracle.awaitProgress();
         }
     }
 
-    private void replaceWhileSuspended(Machine victim) throws Exception {
-        suspend(victim);
-        try (victim) {
-            cluster.replaceWith(cluster.copy(victim));
-            cluster.start(cluster.machines());
-            victim.repair();
-            awaitRejected(victim);
+    private void replaceWhileSuspended() throws Exception {
+        suspend();
+        try (Machine original = network.machineOf(victim);
+                ServerProcess suspended = cluster.disown(victim)) {
+            network.replace(victim, network.copy(victim));
+            startMissing(machines);
+            original.repair();
+            suspended.signal("CONT");
+            awaitRejected(suspended);
         }
     }
 
-    private void awaitRejected(Machine duplicate) throws Exception {
-        oracle.await("the duplicate exits", () -> !duplicate.process().isAlive());
-        assertThat(duplicate.process().toString()).containsAnyOf("copy of", "is a clone", "has been replaced");
+    private void awaitRejected(ServerProcess duplicate) throws Exception {
+        oracle.await("the duplicate exits", () -> !duplicate.isAlive());
+        assertThat(duplicate.toString()).containsAnyOf("copy of", "is a clone", "has been replaced");
     }
 
-    private void loseTraffic(Machine victim, String hook, String match) throws Exception {
-        victim.drop(hook, match);
+    private void loseTraffic(String hook, String match) throws Exception {
+        network.machineOf(victim).drop(hook, match);
         oracle.awaitProgress();
         oracle.awaitReport(victim, LOST_BOOKIE);
     }
 
-    private void cutOffFromBookies(Machine victim) throws Exception {
-        victim.drop("output", "tcp dport 3181");
+    private void cutOffFromBookies() throws Exception {
+        dropRequests(victim, Kind.BOOKIE);
         oracle.awaitProgress();
         oracle.awaitReport(victim, "bookies_unreachable");
     }
 
-    private void cutOffFromStorage(Machine victim) throws Exception {
+    /** Also affects the server on the same machine. */
+    private void dropRequests(TestMember machine, Kind servers) throws Exception {
+        for (TestMember server : cluster.members(servers)) {
+            network.machineOf(machine)
+                    .drop("output", "tcp dport " + cluster.portsOf(server).get(0));
+        }
+    }
+
+    private void cutOffFromStorage() throws Exception {
         dropStorageTraffic(victim);
         oracle.awaitEvacuated(victim);
         oracle.awaitProgress();
         assertThat(oracle.problems())
                 .anyMatch(problem -> problem.kind().equals("storage_fails")
-                        && problem.subject().startsWith(victim.name()));
+                        && problem.subject().startsWith(victim.host()));
     }
 
-    private void dropStorageTraffic(Machine machine) throws Exception {
-        machine.drop(
-                "output",
-                "ip daddr " + Machine.HUB + " tcp dport "
-                        + storage.hdfs().address().getPort());
+    private void dropStorageTraffic(TestMember machine) throws Exception {
+        network.machineOf(machine)
+                .drop(
+                        "output",
+                        "ip daddr " + Machine.HUB + " tcp dport "
+                                + cluster.storage().hdfs().address().getPort());
     }
 
-    private void slowDownDisk(Machine victim) throws Exception {
-        victim.delaySyncs(SLOW_SYNC);
+    private void slowDownDisk() throws Exception {
+        network.machineOf(victim).delaySyncs(SLOW_SYNC);
         oracle.awaitLatencyBelow(SLOW_SYNC);
         oracle.awaitReport(victim, "bookie_slow");
         oracle.awaitProgress();
     }
 
-    private void hangDisk(Machine victim) throws Exception {
-        victim.delaySyncs(Duration.ofHours(1));
+    private void hangDisk() throws Exception {
+        network.machineOf(victim).delaySyncs(Duration.ofHours(1));
         oracle.awaitReport(victim, "bookie_unresponsive");
         oracle.awaitReport(victim, "disk_failing");
         oracle.awaitEvacuated(victim);
         oracle.awaitProgress();
-        assertThat(cluster.get(victim, 10081, "/health")).contains("a sync takes more than");
+        assertThat(cluster.get(victim, "/health")).contains("a sync takes more than");
     }
 
-    private void loseBookie(Machine victim) throws Exception {
+    private void loseBookie() throws Exception {
         List<String> before = reopenedPartitions();
-        victim.powerOff();
+        cluster.powerOff(victim);
         oracle.awaitProgress();
         oracle.await("the bookie is missing", () -> reports("bookie_missing"));
         oracle.await("its ledgers are re-replicated", () -> !reports("bookie_missing"));
         assertThat(reopenedPartitions()).as("reopened partitions").isSubsetOf(before);
-        assertThat(cluster.run(
-                        1,
-                        "cluster",
-                        "safe-to-stop",
-                        cluster.machinesExcept(victim).get(0).name()))
+        assertThat(cluster.run(1, "cluster", "safe-to-stop", others().get(0).host())
+                        .output())
                 .contains("too few bookies");
-        cluster.run(0, "cluster", "safe-to-stop", victim.name(), "--wait", "1min");
+        cluster.command("safe-to-stop", victim.host(), "--wait", "1min");
     }
 
     private boolean reports(String kind) {
@@ -170,27 +267,27 @@ final class MachineFaults {
     }
 
     private List<String> reopenedPartitions() {
-        List<String> samples = cluster.machines().stream()
-                .flatMap(machine -> cluster.get(machine, 10081, "/metrics").lines())
+        List<String> samples = machines.stream()
+                .flatMap(machine -> cluster.get(machine, "/metrics").lines())
                 .filter(line -> line.startsWith("headrace_partition_open_attempts"))
                 .toList();
         assertThat(samples).isNotEmpty();
         return samples.stream().filter(sample -> !sample.matches(".* [01]\\.0")).toList();
     }
 
-    private void failPower(Machine victim) throws Exception {
-        cluster.machines().forEach(machine -> machine.signal("STOP"));
-        cluster.machines().forEach(Machine::powerOff);
-        cluster.start(cluster.machinesExcept(victim));
+    private void failPower() throws Exception {
+        machines.forEach(machine -> cluster.process(machine).signal("STOP"));
+        machines.forEach(cluster::powerOff);
+        cluster.start(others());
         long restarted = System.nanoTime();
         // Recovery needs the missing bookie only if it held an open ledger.
         oracle.await(
                 "the cluster serves, or names the awaited bookie",
                 () -> reports("bookie_awaited") || oracle.hasWrittenSince(restarted));
         if (reports("bookie_awaited")) {
-            assertThat(cluster.run(1, "doctor"))
-                    .contains("only the bookie at " + victim.name(), "headrace cluster recover");
-            cluster.run(0, "cluster", "recover");
+            assertThat(cluster.run(1, "doctor").output())
+                    .contains("only the bookie at " + victim.host(), "headrace cluster recover");
+            cluster.command("recover");
             oracle.observe("needed cluster recover");
         }
         oracle.awaitProgress();
@@ -199,13 +296,13 @@ final class MachineFaults {
     private void cutAllOffFromBookies() throws Exception {
         assertNothingMovesDuring(
                 () -> {
-                    for (Machine machine : cluster.machines()) {
-                        machine.drop("output", "tcp dport 3181");
+                    for (TestMember machine : machines) {
+                        dropRequests(machine, Kind.BOOKIE);
                     }
                 },
                 () -> {
-                    for (Machine machine : cluster.machines()) {
-                        machine.repair();
+                    for (TestMember machine : machines) {
+                        network.machineOf(machine).repair();
                     }
                 });
     }
@@ -229,7 +326,7 @@ final class MachineFaults {
     }
 
     private void assertNothingMovesDuring(Workload.Work begin, Workload.Work end) throws Exception {
-        ClusterView before = oracle.view();
+        ClusterView before = cluster.view();
         try {
             begin.run();
             long start = System.nanoTime();
@@ -247,7 +344,7 @@ final class MachineFaults {
 
     /** Fails if a partition has moved, unless an earlier round's flapping node was due to get its share back. */
     private boolean isUnchanged(ClusterView before) {
-        ClusterView view = oracle.view();
+        ClusterView view = cluster.view();
         assertThat(view.incarnations()).isEqualTo(before.incarnations());
         if (view.assignment().flappingWarnings().equals(before.assignment().flappingWarnings())) {
             assertThat(view.owners()).isEqualTo(before.owners());
@@ -256,19 +353,20 @@ final class MachineFaults {
     }
 
     private void loseSessionsDuringStorageOutage() throws Exception {
-        eventually("a checkpoint exists", () -> !storage.list("checkpoints/checkpoints/segments-*/*.manifest")
+        eventually("a checkpoint exists", () -> !cluster.storage()
+                .list("checkpoints/checkpoints/segments-*/*.manifest")
                 .isEmpty());
-        for (Machine machine : cluster.machines()) {
+        for (TestMember machine : machines) {
             dropStorageTraffic(machine);
         }
         oracle.await("the outage is reported", () -> reports("storage_fails"));
         oracle.beginRound();
-        for (Machine machine : cluster.machines()) {
-            machine.drop("output", "tcp dport 2181");
+        for (TestMember machine : machines) {
+            dropRequests(machine, Kind.ZOOKEEPER);
         }
-        oracle.await("all sessions expire", () -> oracle.view().nodes().isEmpty());
-        for (Machine machine : cluster.machines()) {
-            machine.repair();
+        oracle.await("all sessions expire", () -> cluster.view().nodes().isEmpty());
+        for (TestMember machine : machines) {
+            network.machineOf(machine).repair();
             dropStorageTraffic(machine);
         }
         oracle.awaitWrites();

@@ -1,16 +1,12 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
-import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.HeadraceClient;
 import io.headrace.server.health.ClusterProblems;
-import io.headrace.server.health.PendingMoves;
-import io.headrace.verticles.cluster.ClusterMetadata;
-import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.testkit.process.TestMember;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,25 +15,29 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /** States what a cluster must do during a machine fault, and records how long it took. */
-final class MachineOracle {
+final class MachineOracle implements AutoCloseable {
     private static final long POLL_MILLIS = 250;
+    private static final int EVENTS_PER_SECOND = 400;
 
-    private final MachineCluster cluster;
+    private final ObservedCluster cluster;
     private final ClusterTraffic traffic;
     private final ConstantRateWriter writer;
     private final Duration limit;
     private final List<String> observations = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
     private long startNanos = System.nanoTime();
 
     /** @param limit how long to wait for each condition */
-    MachineOracle(MachineCluster cluster, ClusterTraffic traffic, ConstantRateWriter writer, Duration limit) {
+    MachineOracle(ObservedCluster cluster, ClusterTraffic traffic, HeadraceClient client, Duration limit) {
         this.cluster = cluster;
         this.traffic = traffic;
-        this.writer = writer;
+        this.writer = ConstantRateWriter.start(client, "latency", 10, EVENTS_PER_SECOND);
         this.limit = limit;
     }
 
-    void beginRound() {
+    /** Waits for the backlog of the previous round, and resets the observations. */
+    void beginRound() throws InterruptedException {
+        writer.millisUntilAllAcknowledged(System.nanoTime());
         observations.clear();
         writer.resetMaxLatency();
         startNanos = System.nanoTime();
@@ -45,6 +45,16 @@ final class MachineOracle {
 
     void observe(String observation) {
         observations.add(observation);
+    }
+
+    /** Records an unmet expectation. The campaign continues, so that one run finds all of them. */
+    void fail(String fault, AssertionError cause) {
+        observe("FAILED: " + cause.getMessage());
+        failures.add(fault + ": " + cause.getMessage());
+    }
+
+    void assertNoFailures() {
+        assertThat(failures).as("unmet expectations").isEmpty();
     }
 
     String observations() {
@@ -97,52 +107,25 @@ final class MachineOracle {
     }
 
     /** Requires a problem that names the machine, in the list that {@code doctor} and {@code cluster status} print. */
-    void awaitReport(Machine machine, String kinds) throws Exception {
-        await(kinds + " names " + machine.name(), () -> problems().stream()
+    void awaitReport(TestMember machine, String kinds) throws Exception {
+        await(kinds + " names " + machine.host(), () -> problems().stream()
                 .anyMatch(problem -> problem.kind().matches(kinds)
-                        && problem.message().matches(".*\\b" + machine.name() + "\\b.*")));
+                        && problem.message().matches(".*\\b" + machine.host() + "\\b.*")));
     }
 
     List<ReportedProblem> problems() {
         return cluster.query(ClusterProblems::collect);
     }
 
-    ClusterView view() {
-        return cluster.query(ClusterAdmin::view);
-    }
-
-    void awaitEvacuated(Machine machine) throws Exception {
-        await(machine.name() + " owns no partitions", () -> !view().owners().containsValue(machine.name()));
+    void awaitEvacuated(TestMember machine) throws Exception {
+        await(
+                machine.host() + " owns no partitions",
+                () -> !cluster.view().owners().containsValue(machine.host()));
         observeTime("evacuated");
     }
 
-    /** Waits until the cluster has no problem and no pending move. No process may have exited by itself. */
-    void awaitHealed() throws Exception {
-        ClusterMetadata layout = cluster.query(ClusterAdmin::metadata).orElseThrow();
-        List<Object> remaining = new ArrayList<>();
-        eventually(remaining, () -> {
-            TimeUnit.MILLISECONDS.sleep(2 * POLL_MILLIS);
-            ClusterView view = view();
-            remaining.clear();
-            remaining.addAll(problems());
-            remaining.addAll(PendingMoves.of(layout.segmentsPartitions(), layout.streamsPartitions(), view)
-                    .entrySet());
-            remaining.addAll(cluster.query(ClusterAdmin::missingBookies));
-            for (Machine machine : cluster.machines()) {
-                assertThat(machine.process().isAlive())
-                        .as("%s is running", machine.name())
-                        .isTrue();
-                NodeInfo node = view.nodes().get(machine.name());
-                if (node == null
-                        || !node.faults().isEmpty()
-                        || (remaining.isEmpty()
-                                && MachineCluster.hasZooKeeper(machine)
-                                && cluster.zooKeeperStatus(machine, "Mode").isEmpty())) {
-                    remaining.add(machine.name());
-                }
-            }
-            return remaining.isEmpty();
-        });
-        writer.millisUntilAllAcknowledged(System.nanoTime());
+    @Override
+    public void close() {
+        writer.close();
     }
 }

@@ -13,6 +13,7 @@ import io.headrace.server.DirectoryTrees;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.process.TestMember;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
 import java.nio.file.Path;
@@ -51,17 +52,17 @@ final class MembershipIT {
             cluster.nodes().get(2).kill();
             DirectoryTrees.delete(directory.resolve("node-2"));
 
-            Map<String, String> settings = cluster.settingsOf(2);
+            Map<String, String> settings = cluster.settingsOf(TestMember.node(2));
             String members = Objects.requireNonNull(settings.get("members"));
             settings.put("members", members.replaceFirst("([^,]*),([^,]*)", "$2,$1"));
-            ServerProcess misconfigured = cluster.relaunch(2);
+            ServerProcess misconfigured = cluster.launch(TestMember.node(2));
             assertThat(misconfigured.awaitExit()).isOne();
             assertThat(misconfigured.toString()).contains("use the same list, in the same order");
             settings.put("members", members);
 
             // The empty member could otherwise form a majority with one that lacks the latest changes.
             cluster.nodes().get(1).signal("STOP");
-            ServerProcess empty = cluster.relaunch(2);
+            ServerProcess empty = cluster.launch(TestMember.node(2));
             eventually(empty, () -> empty.toString().contains("the other members must form a majority first"));
             assertThat(directory.resolve("node-2/zookeeper")).doesNotExist();
             cluster.nodes().get(1).signal("CONT");

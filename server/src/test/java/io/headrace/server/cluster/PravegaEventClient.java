@@ -18,7 +18,7 @@ final class PravegaEventClient implements EventClient {
     private final LineProcess process;
 
     /** @param classPath the test classpath of the {@code compatibility} module */
-    PravegaEventClient(TestCluster cluster, String classPath) throws IOException {
+    PravegaEventClient(ObservedCluster cluster, String classPath) throws IOException {
         process = new LineProcess(
                 cluster.directory().resolve("pravega-client.log"),
                 classPath,

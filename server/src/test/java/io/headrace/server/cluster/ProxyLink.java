@@ -3,6 +3,7 @@ package io.headrace.server.cluster;
 
 import io.headrace.testkit.net.FaultProxy;
 import io.headrace.testkit.net.FaultProxy.Direction;
+import io.headrace.testkit.process.TestMember;
 import java.time.Duration;
 
 /** The proxied route from one process to a port of another. It listens on a dedicated address. */
@@ -44,7 +45,16 @@ final class ProxyLink implements AutoCloseable {
 
     /** Returns the address that {@code from} uses to reach {@code to}. */
     static String address(TestMember from, TestMember to) {
-        return "127." + (10 + from.index()) + "." + (10 + to.index()) + ".1";
+        return "127." + octetOf(from) + "." + octetOf(to) + ".1";
+    }
+
+    private static int octetOf(TestMember process) {
+        return switch (process.kind()) {
+                    case ZOOKEEPER -> 10;
+                    case BOOKIE -> 20;
+                    case NODE -> 30;
+                }
+                + process.number();
     }
 
     /** Returns whether the process is an endpoint of this link. */

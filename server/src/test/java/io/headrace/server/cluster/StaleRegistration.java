@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cluster;
 
+import io.headrace.testkit.process.TestMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
@@ -20,7 +21,7 @@ final class StaleRegistration {
     private boolean kept;
 
     /** Reads the registration of a running bookie. */
-    StaleRegistration(TestCluster cluster, TestMember bookie) throws Exception {
+    StaleRegistration(ObservedCluster cluster, TestMember bookie) throws Exception {
         zooKeeper = cluster.ledgers().zooKeeper();
         nameFile = cluster.dataDirectory(bookie).resolve("bookie-name");
         path = "/ledgers/available/bookie-" + Files.readString(nameFile).strip();

@@ -25,10 +25,10 @@ final class StreamChurnWorkload extends Workload {
     private static final String PADDING = "x".repeat(8 << 10);
     private static final long PAUSE_MILLIS = 3_000;
 
-    private final TestCluster cluster;
+    private final ObservedCluster cluster;
     private final EventClient subscriber;
 
-    StreamChurnWorkload(TestCluster cluster, EventClient subscriber) {
+    StreamChurnWorkload(ObservedCluster cluster, EventClient subscriber) {
         super("streams", 2, 1);
         this.cluster = cluster;
         this.subscriber = subscriber;

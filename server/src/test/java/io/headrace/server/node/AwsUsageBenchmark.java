@@ -13,6 +13,7 @@ import io.headrace.server.cli.WikipediaSample;
 import io.headrace.testkit.process.ClusterSpec;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -50,12 +51,12 @@ public final class AwsUsageBenchmark {
             .toList();
     private final Random random = new Random(1);
     private final List<EventWriter<byte[]>> writers = new ArrayList<>();
-    private final MeteredCluster cluster;
+    private final UsageMeter meter;
     private final AtomicLong skippedSeconds;
     private long writtenBytes;
 
-    private AwsUsageBenchmark(MeteredCluster cluster, AtomicLong skippedSeconds) {
-        this.cluster = cluster;
+    private AwsUsageBenchmark(UsageMeter meter, AtomicLong skippedSeconds) {
+        this.meter = meter;
         this.skippedSeconds = skippedSeconds;
     }
 
@@ -71,11 +72,20 @@ public final class AwsUsageBenchmark {
                 .with("session-timeout", "30s")
                 .with("scrub-rate-mib", "0");
         AtomicLong skipped = new AtomicLong();
-        try (MeteredCluster cluster = new MeteredCluster(
-                        Path.of(args[0]), spec, () -> Instant.now().plusSeconds(skipped.get()));
-                HeadraceClient client = HeadraceClient.connect(cluster.controller())) {
+        try (CountingS3Server s3 = new CountingS3Server();
+                InProcessCluster cluster = new InProcessCluster(Path.of(args[0]), spec.with("tier2", s3.address()))) {
+            cluster.setClock(() -> Instant.now().plusSeconds(skipped.get()));
+            cluster.startEnsemble();
+            for (int zone = 0; zone < cluster.bookies().size(); zone++) {
+                cluster.startNode("zone", InProcessCluster.zoneOf(zone));
+            }
+            cluster.expect(0, "cluster rebalance");
             print("divisor", divisor);
-            new AwsUsageBenchmark(cluster, skipped).run(client, STREAMS / divisor, Integer.parseInt(args[2]));
+            try (HeadraceClient client = HeadraceClient.connect(
+                    URI.create("tcp://" + cluster.firstNode().controller()))) {
+                new AwsUsageBenchmark(new UsageMeter(cluster, s3), skipped)
+                        .run(client, STREAMS / divisor, Integer.parseInt(args[2]));
+            }
         }
     }
 
@@ -96,7 +106,7 @@ public final class AwsUsageBenchmark {
         // All partitions start their flush delay together, so the measurement starts between two flushes.
         writeLive(40);
         measure("live", LIVE_MINUTES, () -> writeLive(60 * LIVE_MINUTES));
-        print("crossings", cluster.zoneCrossings());
+        print("crossings", meter.zoneCrossings());
         for (int minute = 0; minute < 8; minute++) {
             skipMinute();
             TimeUnit.SECONDS.sleep(2);
@@ -105,9 +115,9 @@ public final class AwsUsageBenchmark {
     }
 
     private void measure(String name, int minutes, Phase phase) throws Exception {
-        Map<String, Long> before = cluster.counters();
+        Map<String, Long> before = meter.counters();
         phase.run();
-        cluster.counters()
+        meter.counters()
                 .forEach((counter, total) ->
                         print(name + "." + counter, (total - before.getOrDefault(counter, 0L)) / (double) minutes));
     }
@@ -135,7 +145,7 @@ public final class AwsUsageBenchmark {
                 writes.add(writer.writeBatch(batch).ignoreElement());
             }
             Completable.merge(writes).blockingAwait();
-            eventually("the nodes report the backlog", () -> cluster.backlogBytes() > 0);
+            eventually("the nodes report the backlog", () -> meter.backlogBytes() > 0);
             skipMinute();
         }
     }
@@ -144,7 +154,7 @@ public final class AwsUsageBenchmark {
         skippedSeconds.addAndGet(60);
         do {
             TimeUnit.MILLISECONDS.sleep(250);
-        } while (cluster.backlogBytes() > 0);
+        } while (meter.backlogBytes() > 0);
     }
 
     private void writeLive(int seconds) {

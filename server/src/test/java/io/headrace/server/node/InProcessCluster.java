@@ -5,7 +5,9 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.persistence.ensemble.TestEnsemble;
+import io.headrace.persistence.ensemble.BookieMember;
+import io.headrace.persistence.ensemble.BookieOptions;
+import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.Server;
 import io.headrace.server.StoredText;
@@ -19,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -30,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -37,8 +41,11 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
-/** ZooKeeper, a bookie and nodes in this process, operated through the command line. */
-final class InProcessCluster implements AutoCloseable {
+/**
+ * Runs a {@link ClusterSpec} in this process, operated through the command line. It has one ZooKeeper server. With the quorums
+ * 1/1/1 it has one bookie, and otherwise a spare one, each in its own {@linkplain #zoneOf zone}.
+ */
+public final class InProcessCluster implements AutoCloseable {
     /** Starts quickly, and flushes almost immediately. */
     static final ClusterSpec SMALL = ClusterSpec.defaults()
             .withPartitions(2, 1)
@@ -57,44 +64,85 @@ final class InProcessCluster implements AutoCloseable {
     private final Path directory;
     private final ClusterSpec spec;
     private final List<Server<ServerAddresses>> nodes = new ArrayList<>();
-    private @Nullable TestEnsemble ensemble;
+    private final List<Settings> nodeSettings = new ArrayList<>();
+    private final List<BookieMember> bookies = new ArrayList<>();
+    private @Nullable TestZooKeeper zooKeeper;
     private ServerTiming timing = ServerTiming.DEFAULT;
 
     /** The result of a command. {@code output} combines standard output and standard error. */
     record Result(int exitCode, String output) {}
 
-    InProcessCluster(Path directory, ClusterSpec spec) {
-        assertThat(spec.ensembleSize()).as("ensemble size with one bookie").isOne();
+    public InProcessCluster(Path directory, ClusterSpec spec) {
         this.spec = spec;
         this.directory = directory;
         this.tier2 = directory.resolve("tier2");
         this.ensembleDirectory = directory.resolve("ensemble");
     }
 
-    void startEnsemble() throws InterruptedException {
-        ensemble = TestEnsemble.start(ensembleDirectory);
+    /** Starts ZooKeeper and the bookies. */
+    public void startEnsemble() throws InterruptedException {
+        zooKeeper = TestZooKeeper.start(ensembleDirectory.resolve("zookeeper"));
+        InetAddress host = InetAddress.getLoopbackAddress();
+        int count = spec.ensembleSize() == 1 ? 1 : spec.ensembleSize() + 1;
+        for (int i = 0; i < count; i++) {
+            BookieOptions options = new BookieOptions(
+                    ensembleDirectory.resolve("bookie-" + i),
+                    zooKeeper(),
+                    host,
+                    host.getHostAddress(),
+                    0,
+                    Optional.empty(),
+                    BookieOptions.DEFAULT_TIMEOUT,
+                    count == 1 ? Optional.empty() : Optional.of(zoneOf(i)));
+            bookies.add(BookieMember.start(options, reason -> {}));
+        }
+    }
+
+    static String zoneOf(int bookie) {
+        return "zone-" + bookie;
+    }
+
+    List<BookieMember> bookies() {
+        return List.copyOf(bookies);
     }
 
     /** Sets the clock of the nodes that start afterwards. */
-    void setClock(InstantSource clock) {
+    public void setClock(InstantSource clock) {
         timing = timing.withClock(clock);
     }
 
     String zooKeeper() {
-        return Objects.requireNonNull(ensemble).connectString();
+        return Objects.requireNonNull(zooKeeper).connectString();
     }
 
     /** @param overrides alternating setting names and values */
-    ServerAddresses startNode(String... overrides) {
+    public ServerAddresses startNode(String... overrides) {
         String id = "node-" + nodes.size();
         Map<String, String> options = spec.nodeSettings(id, directory, zooKeeper());
         for (int i = 0; i < overrides.length; i += 2) {
             options.put(overrides[i], overrides[i + 1]);
         }
-        Server<ServerAddresses> node =
-                ClusterNode.start(Settings.resolve(options, Map.of(), null).withTiming(timing));
+        Settings settings = Settings.resolve(options, Map.of(), null).withTiming(timing);
+        Server<ServerAddresses> node = ClusterNode.start(settings);
         nodes.add(node);
+        nodeSettings.add(settings);
         return node.addresses();
+    }
+
+    /** Stops a node gracefully, and starts it with the same settings. */
+    public void restartNode(int node) {
+        nodes.get(node).stop();
+        nodes.set(node, ClusterNode.start(nodeSettings.get(node)));
+    }
+
+    /** Returns the addresses of the running nodes. */
+    public List<ServerAddresses> nodes() {
+        return nodes.stream().map(Server::addresses).toList();
+    }
+
+    /** Returns the data directories of the running nodes. */
+    public List<Path> dataDirectories() {
+        return nodeSettings.stream().map(node -> node.get(Settings.DATA)).toList();
     }
 
     ServerAddresses firstNode() {
@@ -142,6 +190,7 @@ final class InProcessCluster implements AutoCloseable {
     void stopNodes() {
         nodes.forEach(Server::stop);
         nodes.clear();
+        nodeSettings.clear();
     }
 
     /** Runs a command whose arguments are separated by spaces. */
@@ -212,12 +261,14 @@ final class InProcessCluster implements AutoCloseable {
         }
     }
 
-    /** Stops the nodes, the bookie and ZooKeeper. They can be restarted. */
+    /** Stops the nodes, the bookies and ZooKeeper. They can be restarted. */
     void stop() {
         stopNodes();
-        if (ensemble != null) {
-            ensemble.close();
-            ensemble = null;
+        bookies.forEach(BookieMember::close);
+        bookies.clear();
+        if (zooKeeper != null) {
+            zooKeeper.close();
+            zooKeeper = null;
         }
     }
 

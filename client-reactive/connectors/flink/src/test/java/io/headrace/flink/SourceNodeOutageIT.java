@@ -13,6 +13,7 @@ import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.connector.ConnectionOptions;
 import io.headrace.connector.SharedClient;
+import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.reactivex.rxjava3.core.Flowable;
@@ -57,7 +58,7 @@ final class SourceNodeOutageIT {
                 .withQuorums("1/1/1")
                 .withoutHazelcast()
                 .with("session-timeout", "20s");
-        try (ProcessCluster cluster = ProcessCluster.startWithSeparateRoles(spec, 2, directory, directory);
+        try (ProcessCluster cluster = ProcessCluster.start(spec, ClusterLayout.sharedStorage(2), directory, directory);
                 SharedClient shared = SharedClient.of(
                         ConnectionOptions.of(cluster.controller().toString()))) {
             cluster.command("rebalance");

@@ -78,7 +78,8 @@ public final class SmallDisk implements AutoCloseable {
     /** Discards everything that has not reached the device, and fails all I/O until {@link #remount} is called. */
     public void cutPower() throws IOException {
         // EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH.
-        String script = "open(my $root, '<', $ARGV[0]); my $flags = pack('L', 2); ioctl($root, 0x8004587D, $flags) or exit 1";
+        String script =
+                "open(my $root, '<', $ARGV[0]); my $flags = pack('L', 2); ioctl($root, 0x8004587D, $flags) or exit 1";
         if (!run("perl", "-e", script, path.toString())) {
             throw new IOException("cannot shut down " + path);
         }

@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -67,13 +66,6 @@ public record ClusterSpec(Map<String, String> deviations) {
         PORTS.forEach(port -> settings.put(port, Integer.toString(TestPorts.next())));
         settings.putAll(deviations);
         return settings;
-    }
-
-    /** Returns a value for the setting {@code members}, in which each of the hosts has free ports. */
-    public static String members(List<String> hosts) {
-        return hosts.stream()
-                .map(host -> host + ":" + TestPorts.next() + ":" + TestPorts.next() + ":" + TestPorts.next())
-                .collect(Collectors.joining(","));
     }
 
     /** Converts settings to command-line options. */

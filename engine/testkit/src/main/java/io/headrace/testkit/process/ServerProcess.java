@@ -66,6 +66,13 @@ public final class ServerProcess implements AutoCloseable {
         return command;
     }
 
+    static ProcessBuilder command(String javaOptions, List<String> arguments) {
+        ProcessBuilder command = command(arguments);
+        command.environment()
+                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + JIT_OPTIONS + " -Djava.net.preferIPv4Stack=true");
+        return command;
+    }
+
     /** Starts any command. Its output goes to new files {@code NAME-*.out} and {@code NAME-*.err} in {@code logs}. */
     public static ServerProcess start(ProcessBuilder command, Path logs, String name) {
         try {
@@ -88,10 +95,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts {@code headrace} with the given JVM options and arguments. */
     public static ServerProcess start(String javaOptions, Path logs, String... arguments) {
-        ProcessBuilder command = command(List.of(arguments));
-        command.environment()
-                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + JIT_OPTIONS + " -Djava.net.preferIPv4Stack=true");
-        return start(command, logs, "server");
+        return start(command(javaOptions, List.of(arguments)), logs, "server");
     }
 
     /** Starts a standalone server on ephemeral ports. */

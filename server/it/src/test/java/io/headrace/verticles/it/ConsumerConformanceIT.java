@@ -19,6 +19,7 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamSegment;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ReadyLine;
@@ -75,7 +76,8 @@ final class ConsumerConformanceIT {
     @BeforeEach
     void start() throws Exception {
         OpenIdProvider provider = closeLater(new OpenIdProvider("key"));
-        cluster = closeLater(ProcessCluster.startWithSeparateRoles(spec(provider), 2, temporary, temporary));
+        cluster =
+                closeLater(ProcessCluster.start(spec(provider), ClusterLayout.sharedStorage(2), temporary, temporary));
         List<ReadyLine> nodes =
                 cluster.nodes().stream().map(ServerProcess::awaitReady).toList();
         ClientOptions options = ClientOptions.of(nodes.stream()

@@ -9,6 +9,7 @@ import io.headrace.client.Credentials;
 import io.headrace.security.GeneratedCertificates;
 import io.headrace.server.security.ClusterSecurity;
 import io.headrace.testkit.oidc.OpenIdProvider;
+import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
@@ -67,7 +68,7 @@ final class CrossOriginClusterIT {
         rules = Files.writeString(temporary.resolve("rules"), OPERATOR_RULE + GUEST_RULE);
         certificate = ClusterSecurity.prepare(temporary.resolve("security"), List.of("127.0.0.1"));
 
-        cluster = closeLater(ProcessCluster.startWithSeparateRoles(spec(site), 2, temporary, temporary));
+        cluster = closeLater(ProcessCluster.start(spec(site), ClusterLayout.sharedStorage(2), temporary, temporary));
         nodes = cluster.nodes();
         List<String> urls = nodes.stream()
                 .map(node -> "https://" + node.awaitReady().http())

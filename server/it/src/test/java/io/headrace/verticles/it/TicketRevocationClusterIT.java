@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.security.AccountEditor;
 import io.headrace.server.security.ClusterSecurity;
+import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import java.nio.file.Path;
@@ -27,7 +28,8 @@ final class TicketRevocationClusterIT {
                 .withQuorums("1/1/1")
                 .with("security", "proxy")
                 .with("cluster-certificate", certificate.toString());
-        try (ProcessCluster cluster = ProcessCluster.startWithSeparateRoles(spec, 2, directory, directory)) {
+        try (ProcessCluster cluster =
+                ProcessCluster.start(spec, ClusterLayout.sharedStorage(2), directory, directory)) {
             TicketClient first =
                     new TicketClient(cluster.nodes().get(0).awaitReady().http());
             TicketClient second =
