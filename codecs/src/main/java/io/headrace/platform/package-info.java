@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
 /**
- * File, thread, logging and error message utilities that several modules share. They depend only on the JDK and SLF4J,
+ * File, thread, buffer, logging and error message utilities that several modules share. They depend only on the JDK, Netty and SLF4J,
  * and run on the caller's thread. File operations block.
  */
 @NullMarked

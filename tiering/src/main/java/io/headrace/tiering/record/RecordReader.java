@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
+import io.headrace.platform.ResidentBufferPool;
+import io.netty.buffer.ByteBufAllocator;
 import static io.headrace.tiering.record.RecordFormat.BLOCK_BYTES;
 import static io.headrace.tiering.record.RecordFormat.HEADER_BYTES;
 
@@ -26,6 +28,9 @@ final class RecordReader {
 
     /** Stored size of a labeled block of one-byte records. A block that appears larger is followed by a corrupt region. */
     private static final int MAX_STORED_BYTES = BLOCK_BYTES * (1 + HEADER_BYTES) + ChunkLabel.MAX_BYTES_PER_CHUNK;
+
+    /** The memory that is kept for sequential reads. It fits those of one reader that is catching up. */
+    private static final int POOL_BYTES = 16 << 20;
 
     /**
      * The requested part of one block.
@@ -163,7 +168,10 @@ final class RecordReader {
     }
 
     private static ByteBuf allocate(int bytes) {
-        return PooledByteBufAllocator.DEFAULT.directBuffer(bytes, bytes).writerIndex(bytes);
+        ByteBufAllocator allocator = bytes > 2 * BLOCK_BYTES
+                ? ResidentBufferPool.of(POOL_BYTES).allocator()
+                : PooledByteBufAllocator.DEFAULT;
+        return allocator.directBuffer(bytes, bytes).writerIndex(bytes);
     }
 
     /** Fills a part from its records, and collects the referenced ranges that hold the rest of it. */

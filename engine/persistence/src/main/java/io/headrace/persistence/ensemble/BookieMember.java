@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.platform.ResidentBufferPool;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
@@ -199,7 +200,7 @@ public final class BookieMember implements AutoCloseable {
         rollback.verify(List.of());
         BookieRackMapping.publishZone(metadata, conf.getBookieId(), options.zone());
         relocateNativeLibraries(options.directory());
-        RequestBufferPool buffers = RequestBufferPool.of(resources.requestBufferBytes());
+        ResidentBufferPool buffers = ResidentBufferPool.of(resources.requestBufferBytes());
         EmbeddedServer server = build(conf, options);
         LifecycleComponentStack components = server.getLifecycleComponentStack();
         components.setExceptionHandler(

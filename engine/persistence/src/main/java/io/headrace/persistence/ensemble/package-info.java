@@ -7,7 +7,7 @@
  * <p>The servers are stock BookKeeper and ZooKeeper, configured for small machines ({@code BookieSettings}). Bookies
  * use {@code DbLedgerStorage}, which syncs entries before indexing them, so no acknowledged data is lost even if all
  * bookies lose power simultaneously. {@code KilledBookiesTest} verifies this. Entry logs bypass the page cache where the
- * file system allows it ({@code DirectEntryLogWriter}), and {@code RequestBufferPool} keeps the memory for received entries.
+ * file system allows it ({@code DirectEntryLogWriter}).
  *
  * <p>A bookie's disk is treated as untrusted after a restart. {@code GuardedLedgerStorage} suppresses "no such entry"
  * responses until {@code ReplicaVerifier} has compared the ledger with its other replicas, and

@@ -14,6 +14,7 @@ final class TrackedResource {
     private static final List<String> EXEMPT_FRAMES = List.of(
             // Constants live as long as the JVM.
             ".<clinit>",
+            ".ResidentBufferPool.<init>",
             // Whether a stopped bookie or client releases its own buffers is outside this project's control.
             "org.apache.bookkeeper.",
             "org.apache.zookeeper.",

@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.ensemble;
+package io.headrace.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,12 +7,12 @@ import io.netty.buffer.ByteBuf;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class RequestBufferPoolTest {
+final class ResidentBufferPoolTest {
     private static final int MIB = 1 << 20;
 
     @Test
     void keepsOneChunkAfterBurst() {
-        RequestBufferPool pool = RequestBufferPool.of(8 * MIB);
+        ResidentBufferPool pool = ResidentBufferPool.of(8 * MIB);
         var burst = Stream.generate(() -> pool.allocator().directBuffer(MIB))
                 .limit(23)
                 .toList();

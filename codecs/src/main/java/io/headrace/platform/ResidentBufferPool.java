@@ -1,5 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.persistence.ensemble;
+package io.headrace.platform;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps the memory in which a bookie receives entries. Netty frees a chunk as soon as it is empty. A few entries fill one of
- * its default chunks, so a busy bookie would continuously map, zero and unmap memory. Thread-safe.
+ * A pool for large, short-lived buffers, whose first chunk stays allocated. Netty frees a chunk as soon as it is empty. A few
+ * such buffers fill one of its default chunks, so a busy process would continuously map, zero and unmap memory. Thread-safe.
  */
-final class RequestBufferPool {
+public final class ResidentBufferPool {
     private static final int PAGE_BYTES = 8 << 10;
 
-    /** A Netty pool cannot be closed, so a bookie that restarts in the same process must reuse it. */
-    private static final Map<Integer, RequestBufferPool> BY_SIZE = new ConcurrentHashMap<>();
+    /** A Netty pool cannot be closed, so a component that restarts in the same process must reuse it. */
+    private static final Map<Integer, ResidentBufferPool> BY_SIZE = new ConcurrentHashMap<>();
 
     private final PooledByteBufAllocator allocator;
 
@@ -23,7 +23,7 @@ final class RequestBufferPool {
     @SuppressWarnings("UnusedVariable")
     private final ByteBuf anchor;
 
-    private RequestBufferPool(int bytes) {
+    private ResidentBufferPool(int bytes) {
         int order = Integer.numberOfTrailingZeros(bytes / PAGE_BYTES);
         allocator = new PooledByteBufAllocator(
                 /* preferDirect= */ true,
@@ -37,12 +37,12 @@ final class RequestBufferPool {
         anchor = allocator.directBuffer(1);
     }
 
-    /** Returns this process's pool with the given chunk size, which must be a power of two. */
-    static RequestBufferPool of(int bytes) {
-        return BY_SIZE.computeIfAbsent(bytes, RequestBufferPool::new);
+    /** Returns this process's pool with the given chunk size in bytes, which must be a power of two. */
+    public static ResidentBufferPool of(int bytes) {
+        return BY_SIZE.computeIfAbsent(bytes, ResidentBufferPool::new);
     }
 
-    ByteBufAllocator allocator() {
+    public ByteBufAllocator allocator() {
         return allocator;
     }
 
