@@ -31,12 +31,8 @@ while_writing() {
   stop_writer
   step "* the maximum write latency during the previous step was $slowest"
 }
-# all_run DIR   checks that all pods run the version in DIR
-all_run() {
-  local pod version
-  version=$("$1/headrace" --version)
-  for pod in $(kubectl get pods -o name); do [ "$(kubectl exec "$pod" -- headrace --version)" = "$version" ]; done
-}
+# all_run IMAGE   checks that all pods run that image
+all_run() { [ "$(kubectl get pods -o 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\n"}{end}' | sort -u)" = "$1" ]; }
 
 # Starts an S3 emulator with the bucket "streams" and writes its endpoint and credentials to s3.env.
 bucket() {
@@ -49,13 +45,13 @@ bucket() {
 step "a Kubernetes cluster starts on three machines"
 docker_engine --iptables=false
 image
-old=registry.example/headrace:0.4.0 new=registry.example/headrace:0.5.0
+# The guide installs this version and upgrades it to a patch release, for which the same build stands in.
+old=registry.example/headrace:0.4.0 current=registry.example/headrace:0.5.0 new=registry.example/headrace:0.5.1
+docker tag headrace $current
 docker tag headrace $new
-last=/previous
-[ -d $last ] || last=/images/headrace
 if [ -d /previous ]; then previous_image docker headrace $old; else docker tag headrace $old; fi
 tar -c -C /usr/bin catatonit | docker import -c 'ENTRYPOINT ["/catatonit", "-P"]' - registry.example/pause:1
-docker save -o /shared/new.tar $old $new registry.example/pause:1
+docker save -o /shared/new.tar $old $current $new registry.example/pause:1
 kill "$(cat /run/docker.pid)"
 control_plane
 mv /shared/new.tar /shared/images.tar

@@ -145,9 +145,8 @@ final class BookieIntegrityChecker {
         }
         BookieRecord current = snapshot(false);
         if (!current.equals(recorded)) {
-            // A crash must not lose a recorded entry, which would be mistaken for corruption. Acknowledged entries are
-            // in
-            // the journal, but verified ones may be only in the write cache.
+            // A crash must not lose a recorded entry, which would be mistaken for corruption. Acknowledged
+            // entries are in the journal, but verified ones may be only in the write cache.
             if (!recorded.isVerified()) {
                 storage.sync();
             }
