@@ -1,17 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.tiering.record;
 
-import io.headrace.platform.ResidentBufferPool;
-import io.netty.buffer.ByteBufAllocator;
 import static io.headrace.tiering.record.RecordFormat.BLOCK_BYTES;
 import static io.headrace.tiering.record.RecordFormat.HEADER_BYTES;
 
+import io.headrace.platform.ResidentBufferPool;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.ChunkName;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.compression.CompressedBody;
 import io.headrace.tiering.record.RecordFormat.Header;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
-import io.headrace.platform.ResidentBufferPool;
 import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
@@ -11,6 +10,7 @@ import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.disk.LockIdentity;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.platform.AtomicFileWriter;
+import io.headrace.platform.ResidentBufferPool;
 import io.headrace.platform.TcpKeepAlive;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelHandlerContext;
