@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.control;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.access.TestAccess.ADMIN;
 import static io.headrace.verticles.access.TestAccess.credentials;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -42,12 +42,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -314,8 +312,9 @@ final class ControlAccessTest {
     }
 
     @Test
-    @Timeout(value = HANG_SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void auditsChangeWhenCallerCancels() throws IOException {
+        // A call that is cancelled during its password check never runs, so the password must already be cached.
+        callOk(ADMIN, "listScopes", ScopesRequest.getDefaultInstance(), ScopesResponse.getDefaultInstance());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes(Http2TestFrames.preface());
         Http2TestFrames.frame(
@@ -330,9 +329,7 @@ final class ControlAccessTest {
         Http2TestFrames.frame(out, Http2TestFrames.RST_STREAM, 0, 1, cancel);
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), controller.port)) {
             socket.getOutputStream().write(out.toByteArray());
-            while (!access.changedResources().contains("prn::/scope:s")) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            eventually("the audit event", access::changedResources, changed -> changed.contains("prn::/scope:s"));
         }
     }
 
