@@ -139,10 +139,12 @@
               <includes>
                 <include>io/headrace/server/DirectoryTrees*</include>
                 <include>io/headrace/server/StoreClient*</include>
+                <include>io/headrace/server/StoredText*</include>
                 <include>io/headrace/server/SubscriberAwaiter*</include>
                 <include>io/headrace/server/TestServer*</include>
                 <include>io/headrace/server/cluster/HdfsProcess*</include>
                 <include>io/headrace/server/cluster/LineProcess*</include>
+                <include>io/headrace/server/node/InProcessCluster*</include>
                 <!-- These enable the leak check in every module that uses the server. -->
                 <include>junit-platform.properties</include>
                 <include>META-INF/services/org.junit.*</include>
