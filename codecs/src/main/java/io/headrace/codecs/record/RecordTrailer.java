@@ -3,6 +3,7 @@ package io.headrace.codecs.record;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -111,6 +112,22 @@ public record RecordTrailer(
         }
         int length = bytes.getInt(end - FOOTER_BYTES);
         return length < MIN_METADATA_BYTES || length > MAX_METADATA_BYTES ? -1 : length;
+    }
+
+    /**
+     * Returns whether the readable bytes contain a record with its {@linkplain EventFrames event header}, at any position.
+     * Takes linear time, because it does not verify checksums.
+     */
+    public static boolean containsRecord(ByteBuf bytes) {
+        int minimum = MIN_METADATA_BYTES + FOOTER_BYTES;
+        int end = bytes.writerIndex();
+        for (int start = bytes.readerIndex() + EventFrames.HEADER_BYTES; start <= end - minimum; start++) {
+            long length = bytes.getLong(start - EventFrames.HEADER_BYTES);
+            if (length >= minimum && length <= end - start && metadataLength(bytes, start + (int) length) >= 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

@@ -129,7 +129,7 @@ public final class DamageTable {
                                 + " damaged ranges; truncate the stream"));
                 return;
             }
-            long to = segment.times.nextEventBoundary(from + 1, segment.length);
+            long to = Math.min(command.end(), segment.length);
             record(new DamagedRange(segment.id, segment.name, from, to, to, false, DamagedRange.INVALID_EVENT), turn);
         }
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);

@@ -1,67 +1,97 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
+import io.headrace.engine.segments.SegmentCommand.WalkEvents;
 import io.headrace.engine.segments.SegmentReply.EventsWalked;
 import io.headrace.engine.segments.SegmentReply.EventsWalked.Outcome;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 
 /**
- * Executes {@link SegmentCommand.WalkEvents} as a read whose reply stays on this node.
+ * Executes {@link WalkEvents} with reads whose replies stay on this node. It reads until it has passed at least one event.
  *
  * <p>The lengths of appends are not stored, but every offset in the {@link TimeIndex} is the end of one. An event that
  * crosses such an offset has announced more bytes than its append had.
- *
- * @param boundary the next known event boundary after {@code from}
  */
-record EventWalkStep(EventCursor from, long until, long boundary, ReplyTo<? super SegmentReply> replyTo)
-        implements ReplyTo<SegmentReply> {
+final class EventWalkStep implements ReplyTo<SegmentReply> {
     /** Listeners number their connections from 1. */
     private static final long NO_CONNECTION = 0;
+
+    /** Bounds the memory of a step. Readers reject larger events by default. */
+    private static final int MAX_SEARCHED_BYTES = 16 << 20;
+
+    private final WalkEvents range;
+    private final long boundary;
+    private final ReplyTo<? super SegmentReply> replyTo;
+    private final Turn<SegmentCommand, SegmentReply> turn;
+
+    /** The bytes that have been read, from the start of the range. */
+    private final ByteBuf bytes = Unpooled.buffer();
+
+    /** @param boundary the next known event boundary after the start of the range */
+    private EventWalkStep(
+            WalkEvents range,
+            long boundary,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        this.range = range;
+        this.boundary = boundary;
+        this.replyTo = replyTo;
+        this.turn = turn;
+    }
 
     static void execute(
             Segment segment,
             DamageTable damage,
-            SegmentCommand.WalkEvents command,
+            WalkEvents command,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         long until = Math.min(command.until(), segment.length);
-        EventCursor from = command.from();
-        if (from.equals(EventCursor.NEAR_END)) {
-            from = EventCursor.at(until == segment.length ? until : segment.times.previousEventBoundary(until));
+        long from = command.from();
+        if (from == WalkEvents.NEAR_END) {
+            from = until == segment.length ? until : segment.times.previousEventBoundary(until);
         }
-        if (from.offset() < segment.startOffset) {
-            from = EventCursor.at(segment.startOffset);
-        }
-        DamagedRange marked = damage.findInvalidEvent(segment.id, from.offset(), from.offset() + 1);
-        long boundary = segment.times.nextEventBoundary(from.offset() + 1, segment.length);
-        if (from.offset() >= until) {
-            turn.replyAfter(segment.lastChangeFrame, replyTo, new EventsWalked(from, Outcome.FINISHED));
+        from = Math.max(from, segment.startOffset);
+        DamagedRange marked = damage.findInvalidEvent(segment.id, from, from + 1);
+        long boundary = segment.times.nextEventBoundary(from + 1, segment.length);
+        if (from >= until) {
+            turn.replyAfter(segment.lastChangeFrame, replyTo, EventsWalked.at(from, Outcome.FINISHED));
         } else if (marked != null) {
-            turn.reply(replyTo, new EventsWalked(EventCursor.at(marked.resumeOffset()), Outcome.MORE));
-        } else if (boundary - from.offset() < EventFrames.HEADER_BYTES) {
-            turn.replyAfter(segment.lastChangeFrame, replyTo, new EventsWalked(from, Outcome.INVALID_EVENT));
+            turn.reply(replyTo, EventsWalked.at(marked.resumeOffset(), Outcome.MORE));
+        } else if (boundary - from < EventFrames.HEADER_BYTES) {
+            turn.replyAfter(segment.lastChangeFrame, replyTo, EventsWalked.invalid(from, boundary));
         } else {
-            long offset = from.offset() + from.headerBytes();
-            int length = (int) Math.min(boundary - offset, SegmentReadHandler.MAX_LENGTH);
-            turn.executeLater(
-                    new SegmentCommand.Read(segment.name, offset, length, NO_CONNECTION),
-                    new EventWalkStep(from, until, boundary, replyTo));
+            WalkEvents range = new WalkEvents(segment.name, from, until, command.searchesValues());
+            new EventWalkStep(range, boundary, replyTo, turn).read();
         }
+    }
+
+    private void read() {
+        long offset = range.from() + bytes.writerIndex();
+        int length = (int) Math.min(boundary - offset, SegmentReadHandler.MAX_LENGTH);
+        turn.executeLater(new SegmentCommand.Read(range.segment(), offset, length, NO_CONNECTION), this);
     }
 
     @Override
     public void reply(SegmentReply reply) {
         if (reply instanceof SegmentReply.Data read) {
-            EventsWalked walked = walk(read.data());
-            read.data().release();
-            replyTo.reply(walked);
+            ByteBuf data = read.data();
+            bytes.writeBytes(data, data.readerIndex(), data.readableBytes());
+            data.release();
+            EventsWalked walked = walk();
+            if (walked.outcome() == Outcome.MORE && walked.offset() == range.from()) {
+                read();
+            } else {
+                replyTo.reply(walked);
+            }
         } else if (reply instanceof SegmentReply.Damaged damaged) {
-            continueAt(damaged.range().resumeOffset());
+            replyTo.reply(EventsWalked.at(damaged.range().resumeOffset(), Outcome.MORE));
         } else if (reply instanceof SegmentReply.Truncated truncated) {
-            continueAt(truncated.startOffset());
+            replyTo.reply(EventsWalked.at(truncated.startOffset(), Outcome.MORE));
         } else {
             replyTo.reply(reply);
         }
@@ -72,31 +102,30 @@ record EventWalkStep(EventCursor from, long until, long boundary, ReplyTo<? supe
         replyTo.lost(reason);
     }
 
-    private void continueAt(long offset) {
-        replyTo.reply(new EventsWalked(EventCursor.at(offset), Outcome.MORE));
-    }
-
-    private EventsWalked walk(ByteBuf data) {
-        long offset = from.offset();
-        long header = from.header();
-        int headerBytes = from.headerBytes();
-        for (long index = data.readerIndex(); index < data.writerIndex() && offset < until; index++) {
-            header = header << Byte.SIZE | data.getUnsignedByte((int) index);
-            if (++headerBytes == EventFrames.HEADER_BYTES) {
-                long end = offset + EventFrames.HEADER_BYTES + header;
-                if (!EventFrames.isHeader(header) || end > boundary) {
-                    return new EventsWalked(EventCursor.at(offset), Outcome.INVALID_EVENT);
-                }
-                if (end > until) {
-                    return new EventsWalked(EventCursor.at(offset), Outcome.INSIDE_EVENT);
-                }
-                index += header;
-                offset = end;
-                header = 0;
-                headerBytes = 0;
+    private EventsWalked walk() {
+        long offset = range.from();
+        long readEnd = offset + bytes.writerIndex();
+        while (offset < range.until() && offset + EventFrames.HEADER_BYTES <= readEnd) {
+            int index = (int) (offset - range.from());
+            long length = bytes.getLong(index);
+            long end = offset + EventFrames.HEADER_BYTES + length;
+            if (!EventFrames.isHeader(length) || end > boundary) {
+                return EventsWalked.invalid(offset, boundary);
             }
+            if (end > range.until()) {
+                return EventsWalked.at(offset, Outcome.INSIDE_EVENT);
+            }
+            if (range.searchesValues() && length <= MAX_SEARCHED_BYTES) {
+                if (end > readEnd) {
+                    break;
+                }
+                if (RecordTrailer.containsRecord(bytes.slice(index + EventFrames.HEADER_BYTES, (int) length))) {
+                    // Readers must not resume at the enclosed record, which the producer could have forged.
+                    return EventsWalked.invalid(offset, end);
+                }
+            }
+            offset = end;
         }
-        return new EventsWalked(
-                new EventCursor(offset, header, headerBytes), offset == until ? Outcome.FINISHED : Outcome.MORE);
+        return EventsWalked.at(offset, offset == range.until() ? Outcome.FINISHED : Outcome.MORE);
     }
 }

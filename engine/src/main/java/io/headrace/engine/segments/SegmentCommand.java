@@ -160,15 +160,19 @@ public sealed interface SegmentCommand {
     }
 
     /**
-     * Follows the event headers in up to 2 MiB of a segment, passing over damaged ranges. Reply:
-     * {@link SegmentReply.EventsWalked}.
+     * Follows the event headers in a part of a segment, passing over damaged ranges. Reply: {@link SegmentReply.EventsWalked}.
      *
+     * @param from the offset of an event, or {@link #NEAR_END}
      * @param until the offset at which the walk ends, unless the segment is shorter
+     * @param searchesValues whether an event of up to 16 MiB that contains a whole record is invalid
      */
-    record WalkEvents(String segment, EventCursor from, long until) implements SegmentCommand {}
+    record WalkEvents(String segment, long from, long until, boolean searchesValues) implements SegmentCommand {
+        /** Stands for the last known event boundary at or before the end of the walk. */
+        public static final long NEAR_END = -1;
+    }
 
-    /** Records the range from an invalid event to the next known event boundary as damaged. */
-    record MarkInvalidEvent(String segment, long offset) implements SegmentCommand {}
+    /** Records the range of an invalid event as damaged. Readers that skip it resume at {@code end}. */
+    record MarkInvalidEvent(String segment, long offset, long end) implements SegmentCommand {}
 
     /** Reverts every {@link MarkInvalidEvent} of a segment. */
     record ClearInvalidEvents(String segment) implements SegmentCommand {}

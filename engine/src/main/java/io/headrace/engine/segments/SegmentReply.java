@@ -108,16 +108,29 @@ public sealed interface SegmentReply {
      */
     record Listed(String name, long nextId) implements SegmentReply {}
 
-    /** One step of a walk along event headers. */
-    record EventsWalked(EventCursor cursor, Outcome outcome) implements SegmentReply {
-        /** Why the step stopped at its cursor. */
+    /**
+     * One step of a walk along event headers.
+     *
+     * @param offset the segment offset of the event at which the step stopped
+     * @param resumeOffset where the walk continues, which differs from {@code offset} only after an invalid event
+     */
+    record EventsWalked(long offset, Outcome outcome, long resumeOffset) implements SegmentReply {
+        public static EventsWalked at(long offset, Outcome outcome) {
+            return new EventsWalked(offset, outcome, offset);
+        }
+
+        static EventsWalked invalid(long offset, long resumeOffset) {
+            return new EventsWalked(offset, Outcome.INVALID_EVENT, resumeOffset);
+        }
+
+        /** Why the step stopped. */
         public enum Outcome {
-            /** The walk continues at the cursor. */
+            /** The walk continues at the offset. */
             MORE,
             FINISHED,
-            /** The end of the walk lies inside the event at the cursor. */
+            /** The end of the walk lies inside the event. */
             INSIDE_EVENT,
-            /** The event at the cursor has no valid header, or extends beyond the end of its append. */
+            /** The event has no valid header, extends beyond the end of its append, or contains a record. */
             INVALID_EVENT
         }
     }

@@ -199,7 +199,7 @@ class ChunkDamageTest {
 
     @Test
     void keepsInvalidEventAfterRestartAndChecksumVerification() {
-        partition.execute(new SegmentCommand.MarkInvalidEvent(FIRST, 10));
+        partition.execute(new SegmentCommand.MarkInvalidEvent(FIRST, 10, 20));
         partition.crash();
         verify();
         assertThat(readUntilDamage().from()).isEqualTo(10);

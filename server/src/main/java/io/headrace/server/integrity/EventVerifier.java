@@ -3,7 +3,6 @@ package io.headrace.server.integrity;
 
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.engine.segments.EventCursor;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -18,7 +17,8 @@ import java.util.Set;
 
 /**
  * Finds invalid events in the segments of a partition, and records them as damage. A stream of values is checked only on
- * request, because it may be a byte stream. Thread-safe.
+ * request, because it may be a byte stream. So is the search for records inside events, because any producer can
+ * write such a value, and would then stop all readers at the next verification. Thread-safe.
  */
 public final class EventVerifier {
     /**
@@ -27,9 +27,9 @@ public final class EventVerifier {
      * @param segmentId 0 at the start and at the end of the partition
      * @param segment the name of a segment that is being walked, or empty if it must be looked up
      */
-    record Position(long segmentId, EventCursor cursor, String segment, long nextId) {
+    record Position(long segmentId, long offset, String segment, long nextId) {
         static Position of(long segmentId, long offset) {
-            return new Position(segmentId, EventCursor.at(offset), "", 0);
+            return new Position(segmentId, offset, "", 0);
         }
     }
 
@@ -45,33 +45,35 @@ public final class EventVerifier {
         return streams.featureLevel().supports(FeatureLevel.V0_5);
     }
 
-    /** @param valueStreams the streams of values to check, as {@code scope/stream} */
-    Future<Position> step(String partition, Position from, Set<String> valueStreams) {
+    /** @param namedStreams the streams that the operator has named, as {@code scope/stream} */
+    Future<Position> step(String partition, Position from, Set<String> namedStreams) {
         if (from.segmentId == 0) {
             return segments.verify(partition, 0, 0).map(first -> Position.of(first.segmentId(), 0));
         }
         if (!from.segment.isEmpty()) {
-            return walk(from);
+            return walk(from, namedStreams);
         }
-        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), valueStreams)
+        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), namedStreams)
                 .compose(isChecked -> isChecked
-                        ? walk(new Position(from.segmentId, from.cursor, listed.name(), listed.nextId()))
+                        ? walk(new Position(from.segmentId, from.offset, listed.name(), listed.nextId()), namedStreams)
                         : Future.succeededFuture(Position.of(listed.nextId(), 0))));
     }
 
-    private Future<Position> walk(Position from) {
+    private Future<Position> walk(Position from, Set<String> namedStreams) {
+        boolean isNamed = namedStreams.contains(
+                SegmentName.parse(from.segment).orElseThrow().scopedStream());
         Future<Position> nextSegment = Future.succeededFuture(Position.of(from.nextId, 0));
         return segments.submit(
-                        new SegmentCommand.WalkEvents(from.segment, from.cursor, Long.MAX_VALUE),
+                        new SegmentCommand.WalkEvents(from.segment, from.offset, Long.MAX_VALUE, isNamed),
                         SegmentReply.EventsWalked.class)
                 .compose(step -> {
-                    Position next = new Position(from.segmentId, step.cursor(), from.segment, from.nextId);
+                    Position next = new Position(from.segmentId, step.resumeOffset(), from.segment, from.nextId);
                     return switch (step.outcome()) {
                         case MORE -> Future.succeededFuture(next);
                         case INVALID_EVENT ->
                             segments.submit(
                                             new SegmentCommand.MarkInvalidEvent(
-                                                    from.segment, step.cursor().offset()),
+                                                    from.segment, step.offset(), step.resumeOffset()),
                                             SegmentReply.Ok.class)
                                     .map(next);
                         case FINISHED, INSIDE_EVENT -> nextSegment;
@@ -82,12 +84,12 @@ public final class EventVerifier {
                         : Future.failedFuture(cause));
     }
 
-    private Future<Boolean> holdsEvents(String segment, Set<String> valueStreams) {
+    private Future<Boolean> holdsEvents(String segment, Set<String> namedStreams) {
         SegmentName name = SegmentName.parse(segment).orElse(null);
         if (name == null || SegmentName.parent(segment).isPresent()) {
             return Future.succeededFuture(false);
         }
-        if (valueStreams.contains(name.scopedStream())) {
+        if (namedStreams.contains(name.scopedStream())) {
             return Future.succeededFuture(true);
         }
         Promise<Boolean> result = Promise.promise();

@@ -127,19 +127,11 @@ public final class IntegrityRoutes {
     private void verifyEventsFrom(
             RoutingContext request, EventVerifier.Position from, Set<String> streams, long startNanos) {
         onLoop(request, events.step(request.pathParam("partition"), from, streams), next -> {
-            // A response cannot describe a position inside a header.
-            if (next.cursor().headerBytes() > 0
-                    || (next.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS)) {
+            if (next.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS) {
                 verifyEventsFrom(request, next, streams, startNanos);
             } else {
                 HttpResponses.json(
-                        request.request(),
-                        200,
-                        JsonObject.of(
-                                "segmentId",
-                                next.segmentId(),
-                                "offset",
-                                next.cursor().offset()));
+                        request.request(), 200, JsonObject.of("segmentId", next.segmentId(), "offset", next.offset()));
             }
         });
     }

@@ -1,13 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.AppendCommand;
+import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.SegmentRequest;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.codecs.wire.WireEncoder;
@@ -58,6 +62,48 @@ final class InvalidEventsTest extends CommandTest {
         ok("verify --events " + stream);
         assertThat(ok("read " + stream).out().lines()).containsExactly("before", "after");
         assertThat(ok("damage clear " + stream).out()).doesNotContain(segment);
+    }
+
+    /** The header of an earlier append announced so many bytes that it ends exactly where a later record ends. */
+    @ParameterizedTest
+    @CsvSource({"10, true", "10, false", "3000000, true"})
+    void reportsAndSkipsEventThatEnclosesRecord(int valueBytes, boolean hasOwnTrailer) {
+        String stream = createStream("t", 1, "before");
+        ByteBuf enclosed = Unpooled.buffer().writeByte('x');
+        EventFrames.write(enclosed, new byte[valueBytes], trailer("bob"));
+        ByteBuf events = Unpooled.buffer();
+        EventFrames.write(events, ByteBufUtil.getBytes(enclosed), hasOwnTrailer ? trailer("ann") : new byte[0]);
+        int end = 14 + events.readableBytes();
+        EventFrames.write(events, "after".getBytes(UTF_8));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.byteWriter(StreamName.of(stream)).write(events.nioBuffer()).blockingAwait();
+        }
+
+        assertThat(run("verify --events " + stream).out()).contains("invalid event frame");
+        assertThat(fails("read " + stream)).contains("/0.#epoch.0, offsets 14 to " + end);
+        ok("damage skip " + stream);
+        assertThat(ok("read " + stream).out().lines()).containsExactly("before", "after");
+    }
+
+    /** Otherwise any producer could make a routine verification stop the readers. */
+    @Test
+    void acceptsRecordInValueUnlessStreamIsNamed() {
+        StreamName stream = new StreamName(scope, "t");
+        ok("scope create " + scope);
+        ok("stream create " + stream + " --format records");
+        ByteBuf value = Unpooled.buffer();
+        EventFrames.write(value, new byte[1], trailer("bob"));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.writer(stream, Serializers.bytes())
+                    .write("ann", ByteBufUtil.getBytes(value))
+                    .ignoreElement()
+                    .blockingAwait();
+        }
+        ok("verify");
+    }
+
+    private static byte[] trailer(String key) {
+        return new RecordTrailer(false, 1, UTF_8.encode(key), List.of()).encode();
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.headrace.verticles.control;
 
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.engine.segments.EventCursor;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -65,9 +64,9 @@ final class TruncationCutCheck implements ReplyTo<Object> {
             checkNextSegment();
         } else if (reply instanceof SegmentReply.EventsWalked step) {
             switch (step.outcome()) {
-                case MORE -> walk(step.cursor());
+                case MORE -> walk(step.offset());
                 case FINISHED, INVALID_EVENT -> checkNextSegment();
-                case INSIDE_EVENT -> reject(step.cursor().offset());
+                case INSIDE_EVENT -> reject(step.offset());
             }
         } else if (reply instanceof SegmentReply.NoSuchSegment) {
             checkNextSegment();
@@ -101,13 +100,13 @@ final class TruncationCutCheck implements ReplyTo<Object> {
         segment = SegmentName.of(command.scope(), command.stream().stream(), next.getKey())
                 .qualified();
         offset = next.getValue();
-        walk(EventCursor.NEAR_END);
+        walk(SegmentCommand.WalkEvents.NEAR_END);
     }
 
-    private void walk(EventCursor from) {
+    private void walk(long from) {
         if (!isDone.get()) {
             restartTimer();
-            segments.submit(segment, new SegmentCommand.WalkEvents(segment, from, offset), this);
+            segments.submit(segment, new SegmentCommand.WalkEvents(segment, from, offset, false), this);
         }
     }
 

@@ -295,7 +295,8 @@ public final class HostedPartition<C, R> {
             loop.execute(advanceRecoveries);
         }
         if (!waiting.offer(command, replyTo)) {
-            replyTo.notExecuted("partition " + name + " is recovering and its command queue is full");
+            replyTo.notExecuted("partition " + name + " is recovering, and its queue has reached the limit of "
+                    + waiting.describeLimits() + "; retry in a second");
         }
     }
 

@@ -28,6 +28,10 @@ final class PendingCommandQueue<C, R> {
         return queue.isEmpty();
     }
 
+    String describeLimits() {
+        return maxCommands + " commands or " + budget.limit() + " bytes";
+    }
+
     /** Adds a command. Returns false if the queue is full. */
     boolean offer(C command, ReplyTo<? super R> replyTo) {
         long bytes = sizeEstimator.applyAsLong(command);

@@ -4,7 +4,6 @@ package io.headrace.verticles.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.engine.segments.EventCursor;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.segments.SegmentReply.EventsWalked;
@@ -49,7 +48,7 @@ final class TruncationCutCheckTest {
         assertThat(truncate((partition, command, replyTo) -> replyTo.reply(
                         command.segment().startsWith("s/t/0.")
                                 ? new SegmentReply.NoSuchSegment(command.segment())
-                                : new EventsWalked(EventCursor.at(0), EventsWalked.Outcome.INSIDE_EVENT))))
+                                : EventsWalked.at(0, EventsWalked.Outcome.INSIDE_EVENT))))
                 .contains("inside the event");
     }
 

@@ -97,7 +97,8 @@ final class ChunkVerifier {
 
     private void read(Step step) {
         if (inFlight.size() >= MAX_IN_FLIGHT) {
-            step.replyTo.lost("too many verifications in progress");
+            step.replyTo.lost(
+                    MAX_IN_FLIGHT + " verifications of this partition are already in progress; retry in a second");
             return;
         }
         int length = step.window.to() - step.window.from();

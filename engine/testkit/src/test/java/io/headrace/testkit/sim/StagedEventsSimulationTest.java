@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.engine.partition.ReplyTo;
-import io.headrace.engine.segments.EventCursor;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -62,7 +61,7 @@ final class StagedEventsSimulationTest {
 
         void stageNext() {
             if (isFinishing) {
-                walk(EventCursor.at(0));
+                walk(0);
                 return;
             }
             byte[] value = new byte[1 + simulation.random().nextInt(30)];
@@ -96,12 +95,12 @@ final class StagedEventsSimulationTest {
                     });
         }
 
-        private void walk(EventCursor from) {
-            send(new SegmentCommand.WalkEvents(PARENT, from, Long.MAX_VALUE), reply -> {
+        private void walk(long from) {
+            send(new SegmentCommand.WalkEvents(PARENT, from, Long.MAX_VALUE, true), reply -> {
                 SegmentReply.EventsWalked step = (SegmentReply.EventsWalked) reply;
                 if (step.outcome() == Outcome.MORE) {
-                    walk(step.cursor());
-                } else if (step.outcome() == Outcome.FINISHED && step.cursor().offset() >= mergedLength) {
+                    walk(step.offset());
+                } else if (step.outcome() == Outcome.FINISHED && step.offset() >= mergedLength) {
                     isDone = true;
                 } else {
                     throw simulation.violation("the walk ended with " + step + " after merges up to " + mergedLength);

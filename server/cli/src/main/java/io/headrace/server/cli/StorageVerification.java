@@ -44,8 +44,8 @@ final class StorageVerification {
         return run(connection, null);
     }
 
-    /** @param valueStreams the streams whose events are checked besides those of records, or null to check no events */
-    static StorageVerification run(ServerOptions connection, @Nullable List<String> valueStreams)
+    /** @param namedStreams the streams whose events are checked besides those of records, or null to check no events */
+    static StorageVerification run(ServerOptions connection, @Nullable List<String> namedStreams)
             throws InterruptedException {
         OutputPrinter printer = connection.printer();
         boolean showProgress = printer.output() == OutputFormat.TABLE
@@ -54,11 +54,11 @@ final class StorageVerification {
                 new StorageVerification(connection.http(), new ProgressBar(connection.console(), 0, showProgress));
         JsonObject partitions = verification.http.call(DamageCommands.ROUTES, null);
         verification.forEach(partitions.getJsonArray("segments"), verification::measure);
-        if (valueStreams != null && partitions.getBoolean("verifiesEvents", false)) {
+        if (namedStreams != null && partitions.getBoolean("verifiesEvents", false)) {
             verification.forEach(
                     partitions.getJsonArray("segments"),
-                    partition -> verification.verifyEvents(partition, valueStreams));
-        } else if (valueStreams != null && !valueStreams.isEmpty()) {
+                    partition -> verification.verifyEvents(partition, namedStreams));
+        } else if (namedStreams != null && !namedStreams.isEmpty()) {
             throw CommandException.failed("--events requires version 0.5 on all nodes; complete the upgrade");
         }
         verification.forEach(partitions.getJsonArray("segments"), verification::verifyChunks);
@@ -94,10 +94,10 @@ final class StorageVerification {
         totalBytes += call(partition, "damage", null).getLong("chunkBytes");
     }
 
-    private void verifyEvents(String partition, List<String> valueStreams) throws InterruptedException {
+    private void verifyEvents(String partition, List<String> namedStreams) throws InterruptedException {
         JsonObject position = JsonObject.of("segmentId", 0, "offset", 0);
         do {
-            position = call(partition, "events", position.put("streams", new JsonArray(valueStreams)));
+            position = call(partition, "events", position.put("streams", new JsonArray(namedStreams)));
         } while (position.getLong("segmentId") != 0);
     }
 

@@ -26,13 +26,14 @@ final class VerifyCommand implements Callable<Integer> {
     @Option(
             names = "--events",
             paramLabel = "SCOPE/STREAM",
-            description = "Also checks the events of this stream of values, which must not be a byte stream.")
-    private List<StreamName> valueStreams = new ArrayList<>();
+            description =
+                    "Checks the events of this stream even if it holds values, and reports events that contain other records. It must not be a byte stream.")
+    private List<StreamName> namedStreams = new ArrayList<>();
 
     @Override
     public Integer call() throws InterruptedException {
         StorageVerification verification = StorageVerification.run(
-                connection, valueStreams.stream().map(StreamName::toString).toList());
+                connection, namedStreams.stream().map(StreamName::toString).toList());
         verification.print(connection.printer());
         verification.requireIntact();
         return ExitCode.OK;
