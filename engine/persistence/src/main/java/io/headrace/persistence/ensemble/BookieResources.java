@@ -10,6 +10,9 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
     /** Each half of a cache must fit the largest entries, which are about 1 MiB. */
     private static final long MIN_CACHE_MIB = 8;
 
+    /** Both caches are resident from the start. Half of this is still a long sequential write. */
+    private static final long MAX_WRITE_CACHE_BYTES = 64 * MIB;
+
     /** Each thread allocates network buffers from its own arena in direct memory. */
     private static final long DIRECT_BYTES_PER_THREAD = 256 * MIB;
 
@@ -24,7 +27,7 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
      */
     long writeCacheMib() {
         long diskLimit = Math.min(diskBytes / 64, BookieSpaceMonitor.reserveBytes(diskBytes) / 4);
-        return Math.max(MIN_CACHE_MIB, Math.min(directBytes / 6, diskLimit) / MIB);
+        return Math.max(MIN_CACHE_MIB, Math.min(Math.min(directBytes / 6, MAX_WRITE_CACHE_BYTES), diskLimit) / MIB);
     }
 
     /** Returns the memory that is kept for received entries: a power of two, and at most the limit of the journal's queue. */
@@ -34,6 +37,6 @@ record BookieResources(int processors, long directBytes, long diskBytes) {
 
     /** Returns the read cache size, for partitions that are recovering or moving old data to long-term storage. */
     long readAheadMib() {
-        return Math.max(MIN_CACHE_MIB, directBytes / 16 / MIB);
+        return Math.max(MIN_CACHE_MIB, directBytes / 32 / MIB);
     }
 }

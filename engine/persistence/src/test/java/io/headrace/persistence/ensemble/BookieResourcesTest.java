@@ -18,8 +18,8 @@ class BookieResourcesTest {
 
     @Test
     void limitsWriteCacheByMemoryAndDiskReserve() {
-        assertThat(new BookieResources(2, 384 * MIB, 100 * GIB).writeCacheMib()).isEqualTo(64);
-        assertThat(new BookieResources(2, 8 * GIB, 100 * GIB).writeCacheMib()).isEqualTo(128);
+        assertThat(new BookieResources(2, 192 * MIB, 100 * GIB).writeCacheMib()).isEqualTo(32);
+        assertThat(new BookieResources(2, 8 * GIB, 100 * GIB).writeCacheMib()).isEqualTo(64);
         assertThat(new BookieResources(2, 8 * GIB, GIB).writeCacheMib()).isEqualTo(16);
         assertThat(new BookieResources(2, 8 * GIB, 64 * MIB).writeCacheMib()).isEqualTo(8);
     }
