@@ -102,6 +102,12 @@ final class InvalidEventsTest extends CommandTest {
         ok("verify");
     }
 
+    @Test
+    void rejectsUnknownStream() {
+        createStream("t", 1, "before");
+        assertThat(fails("verify --events " + scope + "/misspelled")).contains(scope + "/misspelled", "does not exist");
+    }
+
     private static byte[] trailer(String key) {
         return new RecordTrailer(false, 1, UTF_8.encode(key), List.of()).encode();
     }

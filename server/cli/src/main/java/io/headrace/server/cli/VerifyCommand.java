@@ -32,6 +32,10 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
+        for (StreamName stream : namedStreams) {
+            // Fails for a misspelled name, which would match no segment and appear to be intact.
+            connection.http().call("/v1/scopes/" + stream.scope() + "/streams/" + stream.name(), null);
+        }
         StorageVerification verification = StorageVerification.run(
                 connection, namedStreams.stream().map(StreamName::toString).toList());
         verification.print(connection.printer());
