@@ -5,10 +5,13 @@ import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.StreamName;
+import io.headrace.formats.ReadPositionFormat;
 import io.headrace.formats.StreamCursor;
 import io.vertx.core.json.JsonObject;
+import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -158,7 +161,10 @@ final class SubscriptionTest extends GatewayTest {
         inside.setOffsetAt(0, 7);
         beyond.setOffsetAt(0, 1_000_000);
         for (StreamCursor forged : List.of(inside, beyond)) {
-            assertStatus(400, HTTP.send(request(events("a") + "?from=" + forged).build(), BodyHandlers.ofString()));
+            for (String from : List.of(forged.toString(), ReadPositionFormat.format(forged.toCut()))) {
+                String query = "?from=" + URLEncoder.encode(from, StandardCharsets.UTF_8);
+                assertStatus(400, HTTP.send(request(events("a") + query).build(), BodyHandlers.ofString()));
+            }
         }
         for (JsonObject invalid : List.of(
                 JsonObject.of("key", "k"),

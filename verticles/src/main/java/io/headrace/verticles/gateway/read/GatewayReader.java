@@ -233,10 +233,11 @@ public final class GatewayReader implements FeedEnvironment {
     /** Reads the events of a page. Fails with {@link IllegalArgumentException} if it starts at a forged position. */
     public Flowable<Event<byte[]>> readPage(StreamName stream, EventFilter filter, PageBounds bounds) {
         Flowable<Event<byte[]>> events = read(stream, bounds.start(), bounds.tail(), filter, BUFFER_BYTES);
-        if (!(bounds.start() instanceof ReadFrom.At at)) {
+        StreamCut start = ReadPositionFormat.cutOf(stream, bounds.start());
+        if (start == null) {
             return events;
         }
-        if (StreamCursor.of(at.position().toStreamCut(stream)).isBeyond(StreamCursor.of(bounds.tail()))) {
+        if (StreamCursor.of(start).isBeyond(StreamCursor.of(bounds.tail()))) {
             return Flowable.error(ReadPositionFormat.invalidPosition("is beyond the end of stream " + stream));
         }
         return events.onErrorResumeNext(cause -> Flowable.error(
