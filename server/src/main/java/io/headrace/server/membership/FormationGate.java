@@ -6,6 +6,8 @@ import io.headrace.verticles.cluster.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Withholds the views of a new cluster until its first nodes have all registered. The earliest node would otherwise open
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class FormationGate implements ClusterRegistry.Listener {
     /** The time after which a node stops waiting for a member that starts late, or runs no node. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Logger LOG = LoggerFactory.getLogger(FormationGate.class);
 
     private final int expectedNodes;
     private final List<ClusterRegistry.Listener> listeners;
@@ -29,6 +33,12 @@ public final class FormationGate implements ClusterRegistry.Listener {
     public synchronized void onViewChanged(ClusterView view) {
         isOpen |= view.nodes().size() >= expectedNodes
                 || !view.assignment().nodes().isEmpty();
+        if (!isOpen && withheld == null) {
+            LOG.info(
+                    "Waiting up to {} s for the {} nodes of the new cluster before opening partitions",
+                    TIMEOUT.toSeconds(),
+                    expectedNodes);
+        }
         withheld = isOpen ? null : view;
         if (isOpen) {
             listeners.forEach(listener -> listener.onViewChanged(view));
