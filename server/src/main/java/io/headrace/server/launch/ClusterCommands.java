@@ -61,6 +61,13 @@ final class ClusterCommands extends BaseCommand {
     /** A command that connects to a running cluster. Its options are read through {@link #settings}. */
     abstract static class AdminCommand extends ServerCommand {
         @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "A server's configuration file, instead of the following options (env: HEADRACE_CONFIG).")
+        @Nullable
+        Path config;
+
+        @Option(
                 names = "--members",
                 paramLabel = "HOSTS",
                 description = "The cluster's members, as given to headrace server (env: HEADRACE_MEMBERS).")

@@ -16,6 +16,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -88,17 +89,29 @@ final class ClusterCommandsTest {
         }
     }
 
+    @Test
+    void readsAddressFromConfigurationFile(@TempDir Path directory) throws Exception {
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("ensemble"))) {
+            Path file = Files.writeString(directory.resolve("settings"), "zookeeper=" + ensemble.connectString());
+            assertThat(run(Map.of(), 0, "recover", "--check", "--config", file.toString()))
+                    .contains("all ledgers are fully replicated");
+        }
+    }
+
     private static String recover(String bookie, TestEnsemble ensemble, int exitCode) {
         return run(ensemble, exitCode, "recover", bookie);
     }
 
-    /** Runs a command and returns its output. */
     private static String run(TestEnsemble ensemble, int exitCode, String... command) {
+        return run(Map.of("HEADRACE_ZOOKEEPER", ensemble.connectString()), exitCode, command);
+    }
+
+    /** Runs a command and returns its output. */
+    private static String run(Map<String, String> environment, int exitCode, String... command) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
         List<String> arguments = new ArrayList<>(List.of("cluster"));
         arguments.addAll(List.of(command));
-        Map<String, String> environment = Map.of("HEADRACE_ZOOKEEPER", ensemble.connectString());
         assertThat(new Main(InputStream.nullInputStream(), out, out, environment).run(arguments.toArray(String[]::new)))
                 .isEqualTo(exitCode);
         return output.toString(StandardCharsets.UTF_8);
