@@ -33,6 +33,7 @@ final class ServiceManager {
             RestartSec=2
             SuccessExitStatus=143
             LimitNOFILE=65536
+            TasksMax=infinity
             NoNewPrivileges=yes
             """;
 
