@@ -46,6 +46,9 @@ class AutoScaleTest {
     private static final String PACE = "60";
     private static final int KEYS = 16;
 
+    /** Limits a writer to 50 steps per second. That is far above the target rates, and more would only cost CPU time. */
+    private static final long WRITE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private static @Nullable Server server;
 
     private Client client;
@@ -135,9 +138,18 @@ class AutoScaleTest {
         }
     }
 
+    private Load startWriting(Step step) {
+        return new Load(i -> {
+            long end = System.nanoTime() + WRITE_INTERVAL_NANOS;
+            step.run(i);
+            TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
+        });
+    }
+
     private Load startWriting(String stream) {
         EventStreamWriter<String> writer = client.writer(stream);
-        return new Load(i -> writer.writeEvent("key-" + i % KEYS, "event-" + i).join());
+        return startWriting(
+                i -> writer.writeEvent("key-" + i % KEYS, "event-" + i).join());
     }
 
     @Case({"AUT-01", "AUT-02"})
@@ -171,7 +183,7 @@ class AutoScaleTest {
     void splitsUnderTransactionalLoad() throws Exception {
         create("a", ScalingPolicy.byEventRate(1, 2, 1));
         TransactionalEventStreamWriter<String> writer = client.transactions("a");
-        Load load = new Load(i -> commitTransaction(writer, i));
+        Load load = startWriting(i -> commitTransaction(writer, i));
         await("a", () -> segmentCount("a") >= 2);
         load.stop();
         assertThat(scalingStatus("a")).contains("\"decision\":\"split\"");
@@ -199,7 +211,7 @@ class AutoScaleTest {
             reading.add(new Load(i -> order.readOnce(reader)));
         }
         KeyWriter writer = new KeyWriter(client.writer("a"), KEYS);
-        Load writing = new Load(i -> {
+        Load writing = startWriting(i -> {
             writer.writeRounds(1);
             writer.flush();
         });
@@ -225,7 +237,7 @@ class AutoScaleTest {
         StreamSegments before = segments("a");
         assertThat(before.getSegmentForKey("hot").getSegmentId()).isEqualTo(SegmentIds.id(2, 1));
         EventStreamWriter<String> writer = client.writer("a");
-        Load load = new Load(i -> writer.writeEvent("hot", "event-" + i).join());
+        Load load = startWriting(i -> writer.writeEvent("hot", "event-" + i).join());
         await("a", () -> scalingStatus("a").split("coldUntil", -1).length > 2);
         await("a", () -> scalingStatus("a").contains("TOO_NARROW"));
         assertThat(segments("a").getSegments()).isEqualTo(before.getSegments());
@@ -257,7 +269,7 @@ class AutoScaleTest {
         assertThat(before.getNumberOfSegments()).isEqualTo(4);
         Segment hot = before.getSegmentForKey("hot");
         EventStreamWriter<String> writer = client.writer("a");
-        Load load = new Load(i -> {
+        Load load = startWriting(i -> {
             String key = i % 1_000 == 0 ? "key-" + i / 1_000 % KEYS : "hot";
             writer.writeEvent(key, "event-" + i).join();
         });
