@@ -62,6 +62,8 @@ final class SecuredClusterIT {
             "ZKRegistrationManager.*Ledger root path already exists",
             "AbstractZkLedgerManager.*Cancel watch ledger metadata failed.*NoWatcherException",
             "NettyServerCnxnFactory.*Unsuccessful handshake",
+            // Members that start together may need a second election, which refuses or ends connections.
+            "(zookeeper.server.quorum|ClientCnxnSocketNetty).*(Connect|Socket|EOF|NativeIo)Exception",
             "BookieRequestHandler.*Unhandled exception.*(NativeIoException|SocketException)"));
 
     private static final String LOOPBACK = "127.0.0.1";
