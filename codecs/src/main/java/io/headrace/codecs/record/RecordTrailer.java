@@ -3,7 +3,6 @@ package io.headrace.codecs.record;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,6 +36,9 @@ public record RecordTrailer(
     private static final int TOMBSTONE = 1;
     private static final int HAS_KEY = 2;
     private static final int NULL_LENGTH = -1;
+
+    /** The size of the smallest trailer. */
+    static final int MIN_BYTES = MIN_METADATA_BYTES + FOOTER_BYTES;
 
     /** A name and a value, which may be null. */
     public record Header(String name, @Nullable ByteBuffer value) {}
@@ -107,27 +109,12 @@ public record RecordTrailer(
 
     /** Returns the metadata size that the footer before index {@code end} states, or -1 if no valid footer is there. */
     public static int metadataLength(ByteBuf bytes, int end) {
-        if (bytes.getInt(end - Integer.BYTES) != MAGIC) {
-            return -1;
-        }
         int length = bytes.getInt(end - FOOTER_BYTES);
-        return length < MIN_METADATA_BYTES || length > MAX_METADATA_BYTES ? -1 : length;
+        return isFooter(length, bytes.getInt(end - Integer.BYTES)) ? length : -1;
     }
 
-    /**
-     * Returns whether the readable bytes contain a record with its {@linkplain EventFrames event header}, at any position.
-     * Takes linear time, because it does not verify checksums.
-     */
-    public static boolean containsRecord(ByteBuf bytes) {
-        int minimum = MIN_METADATA_BYTES + FOOTER_BYTES;
-        int end = bytes.writerIndex();
-        for (int start = bytes.readerIndex() + EventFrames.HEADER_BYTES; start <= end - minimum; start++) {
-            long length = bytes.getLong(start - EventFrames.HEADER_BYTES);
-            if (length >= minimum && length <= end - start && metadataLength(bytes, start + (int) length) >= 0) {
-                return true;
-            }
-        }
-        return false;
+    static boolean isFooter(int length, int magic) {
+        return magic == MAGIC && length >= MIN_METADATA_BYTES && length <= MAX_METADATA_BYTES;
     }
 
     /**

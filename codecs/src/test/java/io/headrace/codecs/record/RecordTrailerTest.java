@@ -7,11 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.codecs.record.RecordTrailer.Decoded;
 import io.headrace.codecs.record.RecordTrailer.Header;
-import io.headrace.codecs.wire.EventFrames;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -47,21 +44,6 @@ final class RecordTrailerTest {
         String hex = metadata + HEX.toHexDigits(metadata.length() / 2) + checksum + "f8485201";
         assertThat(HEX.formatHex(trailer.encode())).isEqualTo(hex);
         assertThat(RecordTrailer.decode(ByteBuffer.wrap(HEX.parseHex(hex)))).isEqualTo(new Decoded(text(""), trailer));
-    }
-
-    @Test
-    void findsOnlyWholeRecordsInValue() {
-        ByteBuf value = Unpooled.buffer().writeZero(3);
-        EventFrames.write(value, EMPTY, new RecordTrailer(false, 1, null, List.of()).encode());
-        int end = value.writerIndex();
-        value.writeZero(3);
-        for (int from = 0; from <= end; from++) {
-            for (int to = from; to <= value.writerIndex(); to++) {
-                assertThat(RecordTrailer.containsRecord(value.slice(from, to - from)))
-                        .as("%d to %d", from, to)
-                        .isEqualTo(from <= 3 && to >= end);
-            }
-        }
     }
 
     @Test

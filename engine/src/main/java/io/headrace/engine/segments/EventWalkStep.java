@@ -1,7 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import io.headrace.codecs.record.RecordTrailer;
+import io.headrace.codecs.record.NestedEventScanner;
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
@@ -10,6 +11,7 @@ import io.headrace.engine.segments.SegmentReply.EventsWalked;
 import io.headrace.engine.segments.SegmentReply.EventsWalked.Outcome;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@link WalkEvents} with reads whose replies stay on this node. It reads until it has passed at least one event.
@@ -21,16 +23,23 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
     /** Listeners number their connections from 1. */
     private static final long NO_CONNECTION = 0;
 
-    /** Bounds the memory of a step. Readers reject larger events by default. */
-    private static final int MAX_SEARCHED_BYTES = 16 << 20;
-
     private final WalkEvents range;
     private final long boundary;
     private final ReplyTo<? super SegmentReply> replyTo;
     private final Turn<SegmentCommand, SegmentReply> turn;
 
-    /** The bytes that have been read, from the start of the range. */
+    /** The unprocessed bytes before {@link #readEnd}. */
     private final ByteBuf bytes = Unpooled.buffer();
+
+    private long readEnd;
+
+    /** The start of the current event, and its end once its header has been read. */
+    private long offset;
+
+    private long end;
+
+    /** Set while the current event is being searched. */
+    private @Nullable NestedEventScanner scanner;
 
     /** @param boundary the next known event boundary after the start of the range */
     private EventWalkStep(
@@ -42,6 +51,8 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
         this.boundary = boundary;
         this.replyTo = replyTo;
         this.turn = turn;
+        this.readEnd = range.from();
+        this.offset = range.from();
     }
 
     static void execute(
@@ -65,15 +76,15 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
         } else if (boundary - from < EventFrames.HEADER_BYTES) {
             turn.replyAfter(segment.lastChangeFrame, replyTo, EventsWalked.invalid(from, boundary));
         } else {
-            WalkEvents range = new WalkEvents(segment.name, from, until, command.searchesValues());
+            WalkEvents range = new WalkEvents(segment.name, from, until, command.search());
             new EventWalkStep(range, boundary, replyTo, turn).read();
         }
     }
 
     private void read() {
-        long offset = range.from() + bytes.writerIndex();
-        int length = (int) Math.min(boundary - offset, SegmentReadHandler.MAX_LENGTH);
-        turn.executeLater(new SegmentCommand.Read(range.segment(), offset, length, NO_CONNECTION), this);
+        bytes.discardReadBytes();
+        int length = (int) Math.min(boundary - readEnd, SegmentReadHandler.MAX_LENGTH);
+        turn.executeLater(new SegmentCommand.Read(range.segment(), readEnd, length, NO_CONNECTION), this);
     }
 
     @Override
@@ -81,6 +92,7 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
         if (reply instanceof SegmentReply.Data read) {
             ByteBuf data = read.data();
             bytes.writeBytes(data, data.readerIndex(), data.readableBytes());
+            readEnd += data.readableBytes();
             data.release();
             EventsWalked walked = walk();
             if (walked.outcome() == Outcome.MORE && walked.offset() == range.from()) {
@@ -103,27 +115,31 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
     }
 
     private EventsWalked walk() {
-        long offset = range.from();
-        long readEnd = offset + bytes.writerIndex();
-        while (offset < range.until() && offset + EventFrames.HEADER_BYTES <= readEnd) {
-            int index = (int) (offset - range.from());
-            long length = bytes.getLong(index);
-            long end = offset + EventFrames.HEADER_BYTES + length;
-            if (!EventFrames.isHeader(length) || end > boundary) {
-                return EventsWalked.invalid(offset, boundary);
-            }
-            if (end > range.until()) {
-                return EventsWalked.at(offset, Outcome.INSIDE_EVENT);
-            }
-            if (range.searchesValues() && length <= MAX_SEARCHED_BYTES) {
-                if (end > readEnd) {
-                    break;
+        while (offset < range.until() && (scanner != null || bytes.readableBytes() >= EventFrames.HEADER_BYTES)) {
+            if (scanner == null) {
+                long length = bytes.readLong();
+                end = offset + EventFrames.HEADER_BYTES + length;
+                if (!EventFrames.isHeader(length) || end > boundary) {
+                    return EventsWalked.invalid(offset, boundary);
                 }
-                if (RecordTrailer.containsRecord(bytes.slice(index + EventFrames.HEADER_BYTES, (int) length))) {
-                    // Readers must not resume at the enclosed record, which the producer could have forged.
-                    return EventsWalked.invalid(offset, end);
+                if (end > range.until()) {
+                    return EventsWalked.at(offset, Outcome.INSIDE_EVENT);
                 }
+                if (range.search() == Search.NONE) {
+                    bytes.skipBytes((int) Math.min(length, bytes.readableBytes()));
+                    offset = end;
+                    continue;
+                }
+                scanner = new NestedEventScanner(range.search(), (int) length);
             }
+            if (scanner.scan(bytes)) {
+                // Readers must not resume at the nested event, which the producer could have forged.
+                return EventsWalked.invalid(offset, end);
+            }
+            if (!scanner.isFinished()) {
+                break;
+            }
+            scanner = null;
             offset = end;
         }
         return EventsWalked.at(offset, offset == range.until() ? Outcome.FINISHED : Outcome.MORE);

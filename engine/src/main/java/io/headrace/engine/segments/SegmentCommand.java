@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.engine.calls.CallStamp;
 import io.headrace.engine.codec.WireName;
 import io.headrace.engine.tables.TableCommand;
@@ -164,9 +165,9 @@ public sealed interface SegmentCommand {
      *
      * @param from the offset of an event, or {@link #NEAR_END}
      * @param until the offset at which the walk ends, unless the segment is shorter
-     * @param searchesValues whether an event of up to 16 MiB that contains a whole record is invalid
+     * @param search the nested events that make an event invalid
      */
-    record WalkEvents(String segment, long from, long until, boolean searchesValues) implements SegmentCommand {
+    record WalkEvents(String segment, long from, long until, Search search) implements SegmentCommand {
         /** Stands for the last known event boundary at or before the end of the walk. */
         public static final long NEAR_END = -1;
     }

@@ -2,6 +2,7 @@
 package io.headrace.server.integrity;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -13,11 +14,11 @@ import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.Set;
+import java.util.Map;
 
 /**
  * Finds invalid events in the segments of a partition, and records them as damage. A stream of values is checked only on
- * request, because it may be a byte stream. So is the search for records inside events, because any producer can
+ * request, because it may be a byte stream. So is the search for nested events, because any producer can
  * write such a value, and would then stop all readers at the next verification. Thread-safe.
  */
 public final class EventVerifier {
@@ -45,8 +46,8 @@ public final class EventVerifier {
         return streams.featureLevel().supports(FeatureLevel.V0_5);
     }
 
-    /** @param namedStreams the streams that the operator has named, as {@code scope/stream} */
-    Future<Position> step(String partition, Position from, Set<String> namedStreams) {
+    /** @param namedStreams the streams that the operator has named, as {@code scope/stream}, each with its search */
+    Future<Position> step(String partition, Position from, Map<String, Search> namedStreams) {
         if (from.segmentId == 0) {
             return segments.verify(partition, 0, 0).map(first -> Position.of(first.segmentId(), 0));
         }
@@ -59,12 +60,12 @@ public final class EventVerifier {
                         : Future.succeededFuture(Position.of(listed.nextId(), 0))));
     }
 
-    private Future<Position> walk(Position from, Set<String> namedStreams) {
-        boolean isNamed = namedStreams.contains(
-                SegmentName.parse(from.segment).orElseThrow().scopedStream());
+    private Future<Position> walk(Position from, Map<String, Search> namedStreams) {
+        Search search = namedStreams.getOrDefault(
+                SegmentName.parse(from.segment).orElseThrow().scopedStream(), Search.NONE);
         Future<Position> nextSegment = Future.succeededFuture(Position.of(from.nextId, 0));
         return segments.submit(
-                        new SegmentCommand.WalkEvents(from.segment, from.offset, Long.MAX_VALUE, isNamed),
+                        new SegmentCommand.WalkEvents(from.segment, from.offset, Long.MAX_VALUE, search),
                         SegmentReply.EventsWalked.class)
                 .compose(step -> {
                     Position next = new Position(from.segmentId, step.resumeOffset(), from.segment, from.nextId);
@@ -84,12 +85,12 @@ public final class EventVerifier {
                         : Future.failedFuture(cause));
     }
 
-    private Future<Boolean> holdsEvents(String segment, Set<String> namedStreams) {
+    private Future<Boolean> holdsEvents(String segment, Map<String, Search> namedStreams) {
         SegmentName name = SegmentName.parse(segment).orElse(null);
         if (name == null || SegmentName.parent(segment).isPresent()) {
             return Future.succeededFuture(false);
         }
-        if (namedStreams.contains(name.scopedStream())) {
+        if (namedStreams.containsKey(name.scopedStream())) {
             return Future.succeededFuture(true);
         }
         Promise<Boolean> result = Promise.promise();

@@ -2,6 +2,7 @@
 package io.headrace.server.integrity;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.formats.JsonBody;
@@ -19,8 +20,10 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Serves {@code /v1/integrity}, which requires update permission on the root resource. The client tracks the
@@ -115,17 +118,19 @@ public final class IntegrityRoutes {
     }
 
     private void verifyEvents(RoutingContext request) {
-        JsonBody body = JsonBody.parse(request.body().asString()).allowOnly(Set.of("segmentId", "offset", "streams"));
+        JsonBody body =
+                JsonBody.parse(request.body().asString()).allowOnly(Set.of("segmentId", "offset", "streams", "strict"));
+        Search search = body.flag("strict") ? Search.EVENTS : Search.RECORDS;
         verifyEventsFrom(
                 request,
                 EventVerifier.Position.of(
                         body.number("segmentId", 0, Long.MAX_VALUE - 1), body.number("offset", 0, Long.MAX_VALUE - 1)),
-                body.texts("streams"),
+                body.texts("streams").stream().collect(Collectors.toMap(name -> name, name -> search)),
                 System.nanoTime());
     }
 
     private void verifyEventsFrom(
-            RoutingContext request, EventVerifier.Position from, Set<String> streams, long startNanos) {
+            RoutingContext request, EventVerifier.Position from, Map<String, Search> streams, long startNanos) {
         onLoop(request, events.step(request.pathParam("partition"), from, streams), next -> {
             if (next.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS) {
                 verifyEventsFrom(request, next, streams, startNanos);

@@ -64,13 +64,13 @@ final class InvalidEventsTest extends CommandTest {
         assertThat(ok("damage clear " + stream).out()).doesNotContain(segment);
     }
 
-    /** The header of an earlier append announced so many bytes that it ends exactly where a later record ends. */
+    /** The header of an earlier append announced so many bytes that it ends exactly where a later event ends. */
     @ParameterizedTest
-    @CsvSource({"10, true", "10, false", "3000000, true"})
-    void reportsAndSkipsEventThatEnclosesRecord(int valueBytes, boolean hasOwnTrailer) {
+    @CsvSource({"10, true, true", "10, false, true", "3000000, true, true", "10, true, false", "10, false, false"})
+    void reportsAndSkipsEventThatEnclosesAnother(int valueBytes, boolean hasOwnTrailer, boolean enclosesRecord) {
         String stream = createStream("t", 1, "before");
         ByteBuf enclosed = Unpooled.buffer().writeByte('x');
-        EventFrames.write(enclosed, new byte[valueBytes], trailer("bob"));
+        EventFrames.write(enclosed, new byte[valueBytes], enclosesRecord ? trailer("bob") : new byte[0]);
         ByteBuf events = Unpooled.buffer();
         EventFrames.write(events, ByteBufUtil.getBytes(enclosed), hasOwnTrailer ? trailer("ann") : new byte[0]);
         int end = 14 + events.readableBytes();
@@ -79,7 +79,32 @@ final class InvalidEventsTest extends CommandTest {
             client.byteWriter(StreamName.of(stream)).write(events.nioBuffer()).blockingAwait();
         }
 
-        assertThat(run("verify --events " + stream).out()).contains("invalid event frame");
+        if (!enclosesRecord) {
+            ok("verify --events " + stream);
+        }
+        assertReportsAndSkips(stream, enclosesRecord ? "" : " --strict", end);
+    }
+
+    /** A large event has no indexed boundary inside, like old data whose index has been reduced. */
+    @Test
+    @Tag("long")
+    void reportsAndSkipsLargeEventThatEnclosesRecord() {
+        String stream = createStream("t", 1, "before");
+        ByteBuf enclosed = Unpooled.buffer().writeZero(20 << 20);
+        EventFrames.write(enclosed, new byte[10], trailer("bob"));
+        byte[] value = ByteBufUtil.getBytes(enclosed.writeBytes(trailer("ann")));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.writer(StreamName.of(stream), Serializers.bytes())
+                    .write(value)
+                    .ignoreElement()
+                    .blockingAwait();
+        }
+        ok("after\n", "write", stream);
+        assertReportsAndSkips(stream, "", 14 + EventFrames.HEADER_BYTES + value.length);
+    }
+
+    private void assertReportsAndSkips(String stream, String options, int end) {
+        assertThat(run("verify --events " + stream + options).out()).contains(stream + "/0.#epoch.0");
         assertThat(fails("read " + stream)).contains("/0.#epoch.0, offsets 14 to " + end);
         ok("damage skip " + stream);
         assertThat(ok("read " + stream).out().lines()).containsExactly("before", "after");
@@ -106,6 +131,7 @@ final class InvalidEventsTest extends CommandTest {
     void rejectsUnknownStream() {
         createStream("t", 1, "before");
         assertThat(fails("verify --events " + scope + "/misspelled")).contains(scope + "/misspelled", "does not exist");
+        assertThat(run("verify --strict").err()).contains("add --events");
     }
 
     private static byte[] trailer(String key) {

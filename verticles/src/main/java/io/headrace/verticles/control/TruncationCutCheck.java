@@ -2,6 +2,7 @@
 package io.headrace.verticles.control;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -106,7 +107,7 @@ final class TruncationCutCheck implements ReplyTo<Object> {
     private void walk(long from) {
         if (!isDone.get()) {
             restartTimer();
-            segments.submit(segment, new SegmentCommand.WalkEvents(segment, from, offset, false), this);
+            segments.submit(segment, new SegmentCommand.WalkEvents(segment, from, offset, Search.NONE), this);
         }
     }
 

@@ -3,6 +3,7 @@ package io.headrace.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.InternalSegmentCommand;
@@ -96,7 +97,7 @@ final class StagedEventsSimulationTest {
         }
 
         private void walk(long from) {
-            send(new SegmentCommand.WalkEvents(PARENT, from, Long.MAX_VALUE, true), reply -> {
+            send(new SegmentCommand.WalkEvents(PARENT, from, Long.MAX_VALUE, Search.RECORDS), reply -> {
                 SegmentReply.EventsWalked step = (SegmentReply.EventsWalked) reply;
                 if (step.outcome() == Outcome.MORE) {
                     walk(step.offset());

@@ -41,11 +41,14 @@ final class StorageVerification {
 
     /** Verifies only checksums. */
     static StorageVerification run(ServerOptions connection) throws InterruptedException {
-        return run(connection, null);
+        return run(connection, null, false);
     }
 
-    /** @param namedStreams the streams whose events are checked besides those of records, or null to check no events */
-    static StorageVerification run(ServerOptions connection, @Nullable List<String> namedStreams)
+    /**
+     * @param namedStreams the streams whose events are checked besides those of records, or null to check no events
+     * @param isStrict whether the named streams are searched for all nested events, instead of only records
+     */
+    static StorageVerification run(ServerOptions connection, @Nullable List<String> namedStreams, boolean isStrict)
             throws InterruptedException {
         OutputPrinter printer = connection.printer();
         boolean showProgress = printer.output() == OutputFormat.TABLE
@@ -57,7 +60,7 @@ final class StorageVerification {
         if (namedStreams != null && partitions.getBoolean("verifiesEvents", false)) {
             verification.forEach(
                     partitions.getJsonArray("segments"),
-                    partition -> verification.verifyEvents(partition, namedStreams));
+                    partition -> verification.verifyEvents(partition, namedStreams, isStrict));
         } else if (namedStreams != null && !namedStreams.isEmpty()) {
             throw CommandException.failed("--events requires version 0.5 on all nodes; complete the upgrade");
         }
@@ -94,10 +97,14 @@ final class StorageVerification {
         totalBytes += call(partition, "damage", null).getLong("chunkBytes");
     }
 
-    private void verifyEvents(String partition, List<String> namedStreams) throws InterruptedException {
+    private void verifyEvents(String partition, List<String> namedStreams, boolean isStrict)
+            throws InterruptedException {
         JsonObject position = JsonObject.of("segmentId", 0, "offset", 0);
         do {
-            position = call(partition, "events", position.put("streams", new JsonArray(namedStreams)));
+            position = call(
+                    partition,
+                    "events",
+                    position.put("streams", new JsonArray(namedStreams)).put("strict", isStrict));
         } while (position.getLong("segmentId") != 0);
     }
 

@@ -3,6 +3,7 @@ package io.headrace.server.cli;
 
 import io.headrace.client.StreamName;
 import io.headrace.server.cli.session.ServerOptions;
+import io.headrace.server.cli.text.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -30,14 +31,23 @@ final class VerifyCommand implements Callable<Integer> {
                     "Checks the events of this stream even if it holds values, and reports events that contain other records. It must not be a byte stream.")
     private List<StreamName> namedStreams = new ArrayList<>();
 
+    @Option(
+            names = "--strict",
+            description =
+                    "With --events, also reports events that contain events without record metadata. Binary values can match by chance.")
+    private boolean isStrict;
+
     @Override
     public Integer call() throws InterruptedException {
+        if (isStrict && namedStreams.isEmpty()) {
+            throw CommandException.badUsage("--strict applies only to named streams; add --events SCOPE/STREAM");
+        }
         for (StreamName stream : namedStreams) {
             // Fails for a misspelled name, which would match no segment and appear to be intact.
             connection.http().call("/v1/scopes/" + stream.scope() + "/streams/" + stream.name(), null);
         }
         StorageVerification verification = StorageVerification.run(
-                connection, namedStreams.stream().map(StreamName::toString).toList());
+                connection, namedStreams.stream().map(StreamName::toString).toList(), isStrict);
         verification.print(connection.printer());
         verification.requireIntact();
         return ExitCode.OK;
