@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.headrace</groupId>
+      <artifactId>headrace-persistence</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.headrace</groupId>
       <artifactId>headrace-client-reactive</artifactId>
     </dependency>
     <dependency>
@@ -71,11 +75,6 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.headrace</groupId>
-      <artifactId>headrace-persistence</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

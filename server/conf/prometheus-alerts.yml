@@ -127,6 +127,13 @@ groups:
           severity: critical
         annotations:
           summary: 'A checkpoint file has no intact copy: keep the node running until it has stored new checkpoints, and check the storage'
+      - alert: HeadraceNodeIsolated
+        expr: 'headrace_problems{kind="node_isolated"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A running node accepts no connections from the other nodes: check its firewall, its host name and its advertised-bus setting'
       - alert: HeadraceDiskFailing
         expr: 'headrace_problems{kind="disk_failing"} > 0'
         for: 1m

@@ -6,6 +6,7 @@ import io.headrace.server.settings.Settings;
 import io.headrace.tiering.compression.ZstdLibrary;
 import io.netty.util.internal.PlatformDependent;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +22,9 @@ import org.slf4j.LoggerFactory;
  * @param <A> the type that holds the server's addresses
  */
 public final class Server<A> {
+    /** How long a server uses the address of a host name. */
+    public static final int ADDRESS_CACHE_SECONDS = 3;
+
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
     /** Default overall shutdown timeout, independent of the timeouts of individual components. */
@@ -103,7 +107,15 @@ public final class Server<A> {
         // after a kill.
         FileSystemOptions files =
                 new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false);
-        return new VertxOptions().setEventLoopPoolSize(eventLoops(settings)).setFileSystemOptions(files);
+        // By default, Vert.x reads the hosts file only once, and so never finds a machine at a new address.
+        AddressResolverOptions resolver = new AddressResolverOptions()
+                .setCacheMaxTimeToLive(ADDRESS_CACHE_SECONDS)
+                .setHostsRefreshPeriod(ADDRESS_CACHE_SECONDS)
+                .setHostsRefreshPeriodUnit(TimeUnit.SECONDS);
+        return new VertxOptions()
+                .setEventLoopPoolSize(eventLoops(settings))
+                .setFileSystemOptions(files)
+                .setAddressResolverOptions(resolver);
     }
 
     /** Returns the configured cache size in bytes, or else a quarter of the direct memory limit. */

@@ -2,6 +2,7 @@
 package io.headrace.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaModifier.SYNCHRONIZED;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -59,6 +60,10 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule LAYERS = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
+            // All ZooKeeper clients come from one factory.
+            .ignoreDependency(
+                    resideInAPackage("io.headrace.verticles.zookeeper"),
+                    resideInAPackage("io.headrace.persistence.zookeeper"))
             .layer("codecs")
             .definedBy("io.headrace.codecs..")
             .layer("security")
@@ -173,6 +178,7 @@ final class ArchitectureTest {
                     "io.headrace.persistence.bookkeeper..",
                     "io.headrace.persistence.ensemble..",
                     "io.headrace.persistence.tls..",
+                    "io.headrace.persistence.zookeeper..",
                     "io.headrace.verticles.zookeeper..")
             .should()
             .dependOnClassesThat()

@@ -60,6 +60,11 @@ public interface PartitionCheckpoints {
      */
     void published(List<Checkpoint> kept, List<Checkpoint> dropped);
 
+    /** Checks that the files of the current checkpoints exist, and updates {@link #needsReplacement}. Storage errors are ignored. */
+    default void findMissingFiles(Runnable done) {
+        done.run();
+    }
+
     /**
      * Returns whether a published checkpoint is known to be irreparably corrupt, or is being erased. If so, the owner
      * takes new checkpoints until it is replaced.

@@ -77,6 +77,7 @@ final class Checkpointer {
     /** The cause of the last attempt's failure, or null if it succeeded. */
     private @Nullable Throwable failure;
 
+    private boolean isCheckingFiles;
     private boolean closed;
 
     /** @param recovered the recovery result */
@@ -258,7 +259,15 @@ final class Checkpointer {
         if (requireCheckpoint || policy.hasChanges()) {
             policy.requestCheckpoint();
         }
-        advanceHandover();
+        // The next owner depends on stored files that may have been deleted since this owner wrote or read them.
+        isCheckingFiles = true;
+        store.findMissingFiles(() -> {
+            isCheckingFiles = false;
+            if (store.needsReplacement()) {
+                policy.requestCheckpoint();
+            }
+            advanceHandover();
+        });
     }
 
     /**
@@ -273,7 +282,7 @@ final class Checkpointer {
     /** Advances a pending handover: starts a checkpoint if one is worthwhile, otherwise completes the handover. */
     private void advanceHandover() {
         boolean isPending = handover.isDraining() || handover.isClosing();
-        if (closed || !isPending || !isIdle() || isWritingRows()) {
+        if (closed || !isPending || isCheckingFiles || !isIdle() || isWritingRows()) {
             return;
         }
         if (handover.mayTakeCheckpoint() && policy.shouldCheckpointForHandover()) {

@@ -209,6 +209,18 @@ public final class Partition<C, R> {
         return phase != Phase.SERVING || current == null || finalFlush.poll(current.frames, machine.oldestFrame());
     }
 
+    /** Runs the callback once another frame is committed, which proves that there is no newer owner. Never runs it otherwise. */
+    public void confirmOwnership(Runnable confirmed) {
+        assertInLoop();
+        ServingContext current = serving;
+        if (phase == Phase.SERVING && current != null) {
+            turn.run(t -> {
+                current.frames.appendEpochMarker(clock.millis());
+                t.afterCommit(confirmed);
+            });
+        }
+    }
+
     /** Drops the partition immediately, as in a crash. */
     public void abort(String reason) {
         assertInLoop();

@@ -5,9 +5,11 @@ import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -40,12 +42,15 @@ public final class SegmentsRepair {
      * @param recovered the data that was found through chunk labels
      * @param lost the data that is known to have existed
      * @param lastChangeMillis the time of the last known change, or 0 if the segment has no readable data
+     * @param isLossUnknown whether no checkpoint has the segment, so that {@code lost} omits an unknown amount
      */
-    public record Outcome(String segment, long intact, long recovered, long lost, long lastChangeMillis) {}
+    public record Outcome(
+            String segment, long intact, long recovered, long lost, long lastChangeMillis, boolean isLossUnknown) {}
 
     private final SegmentsState state;
     private final ChunkRecovery recovery;
     private final Map<Long, Long> recoveredBytes = new HashMap<>();
+    private final Set<Long> recreated = new HashSet<>();
     private final long epoch;
     private final long nowMillis;
     private final BiConsumer<String, String> findings;
@@ -281,7 +286,8 @@ public final class SegmentsRepair {
                     0,
                     0,
                     segment.name.endsWith(ORPHAN_SUFFIX + epoch) ? size : 0,
-                    0);
+                    0,
+                    false);
         }
         long lost = 0;
         for (DamagedRange loss : losses(segment, 0, segment.length)) {
@@ -297,7 +303,8 @@ public final class SegmentsRepair {
                 size - lost,
                 Math.min(size - lost, recoveredBytes.getOrDefault(id, 0L)),
                 lost,
-                size == lost ? 0 : changed);
+                size == lost ? 0 : changed,
+                recreated.contains(id));
     }
 
     private List<DamagedRange> losses(Segment segment, long from, long to) {
@@ -320,6 +327,7 @@ public final class SegmentsRepair {
         Segment segment = state.find(expected.name());
         if (segment == null) {
             segment = create(expected.creation());
+            recreated.add(segment.id);
             recover(segment);
             if (segment.length == 0) {
                 findings.accept(

@@ -205,7 +205,12 @@ public final class StopSafetyCheck {
 
     private void checkNodes(Machine machine, Set<String> obstacles) {
         ClusterView view = cluster.view();
-        if (view.nodes().values().stream()
+        view.nodes().values().stream()
+                .filter(node -> view.unreachable().contains(node.id())
+                        && !machine.has(node.bus().host()))
+                .forEach(node ->
+                        obstacles.add("most nodes cannot connect to node " + node.id() + "; see headrace doctor"));
+        if (view.reachableNodes().stream()
                 .noneMatch(node -> !machine.has(node.bus().host())
                         && node.weight() > 0
                         && node.faults().isEmpty())) {

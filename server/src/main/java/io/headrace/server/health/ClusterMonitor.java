@@ -1,35 +1,30 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.health;
 
-import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.verticles.cluster.ClockSkew;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.NodeInfo;
+import io.headrace.verticles.cluster.FailureDetector;
 import io.headrace.verticles.cluster.NodeReport;
 import io.headrace.verticles.cluster.PartitionMove;
 import io.headrace.verticles.cluster.ReportedProblem;
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors event bus connectivity to other nodes, and clock skew relative to ZooKeeper. Changes are logged; the current
- * state is reported in {@code /health} and published to ZooKeeper for {@code headrace cluster status}.
+ * Reports this node's view of the cluster, its problems, and its clock skew relative to ZooKeeper. They appear in
+ * {@code /health}, and are published to ZooKeeper for {@code headrace cluster status}.
  *
  * <p>{@link #check} must be called from a single thread. All other methods are thread-safe.
  */
@@ -38,20 +33,8 @@ public final class ClusterMonitor {
 
     public static final long PERIOD_MILLIS = 2_000;
 
-    /** Connect timeout for probing another node. */
-    public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
-
     /** Number of checks between reports while nothing changes. */
     static final int CHECKS_BETWEEN_REPORTS = 15;
-
-    /**
-     * Consecutive failures after which a node is considered unreachable. One is not enough, because a stopping node
-     * stays in the view briefly.
-     */
-    private static final int FAILURE_THRESHOLD = 2;
-
-    /** Keeps the number of connections linear in the cluster size. */
-    static final int PROBES_PER_CHECK = 5;
 
     /** Keeps {@code /health} small, because load balancers poll it. */
     private static final int MAX_RECENT_MOVES = 50;
@@ -71,12 +54,10 @@ public final class ClusterMonitor {
     private final PartitionCounts partitions;
     private final Supplier<ClusterView> view;
     private final BooleanSupplier isCurrent;
-    private final Function<Endpoint, Future<Optional<String>>> probe;
+    private final Supplier<Map<String, FailureDetector.Failure>> failures;
     private final ReportWriter reportWriter;
     private final LongSupplier clock;
-    private final Map<String, Integer> failures = new ConcurrentHashMap<>();
     private int checksUntilReport;
-    private long rotation;
     private List<ReportedProblem> problems = List.of();
     private volatile Supplier<List<ReportedProblem>> problemSource = List::of;
     private volatile Optional<Supplier<JsonObject>> hazelcast = Optional.empty();
@@ -89,7 +70,7 @@ public final class ClusterMonitor {
      * @param nodeId this node's ID
      * @param partitions the cluster's partition counts
      * @param isCurrent whether the view is up to date
-     * @param probe connects to an address and yields the failure reason, or empty on success
+     * @param failures see {@link FailureDetector#failures}
      * @param clock the local time in epoch milliseconds
      */
     public ClusterMonitor(
@@ -97,14 +78,14 @@ public final class ClusterMonitor {
             PartitionCounts partitions,
             Supplier<ClusterView> view,
             BooleanSupplier isCurrent,
-            Function<Endpoint, Future<Optional<String>>> probe,
+            Supplier<Map<String, FailureDetector.Failure>> failures,
             ReportWriter reportWriter,
             LongSupplier clock) {
         this.nodeId = nodeId;
         this.partitions = partitions;
         this.view = view;
         this.isCurrent = isCurrent;
-        this.probe = probe;
+        this.failures = failures;
         this.reportWriter = reportWriter;
         this.clock = clock;
     }
@@ -119,69 +100,38 @@ public final class ClusterMonitor {
         hazelcast = Optional.of(source);
     }
 
-    /**
-     * Probes other nodes and publishes a report if one is due. Must not be called again until the returned future
-     * completes.
-     */
-    public Future<Void> check() {
-        Map<String, String> found = new ConcurrentHashMap<>();
-        List<Future<?>> attempts = new ArrayList<>();
-        Map<String, NodeInfo> nodes = view.get().nodes();
-        for (NodeInfo node : selectProbes(nodes)) {
-            attempts.add(probe.apply(node.bus()).onSuccess(failure -> onProbeResult(node, failure, found)));
+    /** Publishes a report if one is due. */
+    public void check() {
+        Map<String, String> found = new TreeMap<>();
+        failures.get().forEach((node, failure) -> found.put(node, failure.toString()));
+        found.keySet().retainAll(view.get().nodes().keySet());
+        List<ReportedProblem> current = problemSource.get();
+        boolean changed = !found.equals(unreachable) || !current.equals(problems);
+        problems = current;
+        unreachable = found;
+        if (changed || checksUntilReport-- == 0) {
+            checksUntilReport = CHECKS_BETWEEN_REPORTS;
+            report();
         }
-        failures.keySet().retainAll(nodes.keySet());
-        return Future.all(attempts).<Void>mapEmpty().onSuccess(done -> {
-            List<ReportedProblem> current = problemSource.get();
-            boolean changed = !found.equals(unreachable) || !current.equals(problems);
-            problems = current;
-            updateUnreachable(found);
-            if (changed || checksUntilReport-- == 0) {
-                checksUntilReport = CHECKS_BETWEEN_REPORTS;
-                report();
-            }
-        });
     }
 
-    /** Returns the nodes that failed their last probe, and the next few of the others in rotation. */
-    private List<NodeInfo> selectProbes(Map<String, NodeInfo> nodes) {
-        List<NodeInfo> others = new TreeMap<>(nodes)
-                .values().stream()
-                        .filter(node -> !node.id().equals(nodeId) && node.bus().port() != 0)
-                        .toList();
-        rotation += PROBES_PER_CHECK;
-        return IntStream.range(0, others.size())
-                .filter(i -> Math.floorMod(i - rotation, others.size()) < PROBES_PER_CHECK
-                        || failures.containsKey(others.get(i).id()))
-                .mapToObj(others::get)
+    /** Returns a problem for each {@linkplain ClusterView#unreachable unreachable} node, which may be this one. */
+    public List<Problem> problems() {
+        ClusterView snapshot = isInCluster() ? view.get() : ClusterView.EMPTY;
+        return snapshot.unreachable().stream()
+                .sorted()
+                .map(node -> new Problem(
+                        Problem.Kind.NODE_ISOLATED,
+                        node,
+                        "most nodes cannot connect to node " + node + " at "
+                                + Objects.requireNonNull(snapshot.nodes().get(node))
+                                        .bus() + ", so it receives no partitions"))
                 .toList();
     }
 
-    private void onProbeResult(NodeInfo node, Optional<String> failure, Map<String, String> found) {
-        if (failure.isEmpty()) {
-            failures.remove(node.id());
-        } else if (failures.merge(node.id(), 1, Integer::sum) >= FAILURE_THRESHOLD) {
-            found.put(node.id(), node.bus() + ": " + failure.get());
-        }
-    }
-
-    private void updateUnreachable(Map<String, String> found) {
-        Map<String, String> before = unreachable;
-        unreachable = Map.copyOf(found);
-        new TreeMap<>(found).forEach((id, reason) -> {
-            if (!before.containsKey(id)) {
-                LOG.warn(
-                        "Cannot reach node {} at its advertised event bus address ({}); commands to its"
-                                + " partitions will fail. Check --advertised-bus and --advertised-host on that"
-                                + " node, and the network",
-                        id,
-                        reason);
-            }
-        });
-        before.keySet().stream()
-                .filter(id -> !found.containsKey(id))
-                .sorted()
-                .forEach(id -> LOG.info("Node {} is reachable again or has left the cluster", id));
+    /** Returns whether this node can serve clients, which needs a session and the replies of other nodes. */
+    boolean isReady() {
+        return isInCluster() && !view.get().unreachable().contains(nodeId);
     }
 
     private void report() {
@@ -210,7 +160,7 @@ public final class ClusterMonitor {
     }
 
     /** Returns whether this node has a ZooKeeper session and is therefore a cluster member. */
-    boolean isInCluster() {
+    private boolean isInCluster() {
         return isCurrent.getAsBoolean();
     }
 

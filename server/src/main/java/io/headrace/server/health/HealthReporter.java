@@ -186,8 +186,8 @@ public final class HealthReporter {
 
     /**
      * Returns the current report. The server is healthy if it accepts clients, all local partitions are serving, the
-     * disk is responsive and has enough space, and, in a cluster, the node has a ZooKeeper session (without one it owns
-     * no partitions). Long-term storage outages and checkpoint failures lose no data, so they do not affect the status.
+     * disk is responsive and has enough space, and, in a cluster, the node has a ZooKeeper session and is
+     * reachable. Long-term storage outages and checkpoint failures lose no data, so they do not affect the status.
      */
     public HealthServer.Report report() {
         Map<String, Object> states = new TreeMap<>();
@@ -198,10 +198,12 @@ public final class HealthReporter {
         boolean healthy = isOpen
                 && !lowOnSpace
                 && stalledSeconds < DISK_STALL_SECONDS
-                && cluster.map(ClusterMonitor::isInCluster).orElse(true);
+                && cluster.map(ClusterMonitor::isReady).orElse(true);
         for (HostedPartition<?, ?> partition : host.partitions()) {
             HostedPartition.State state = partition.state();
-            states.put(partition.name(), state.name().toLowerCase(Locale.ROOT));
+            states.put(
+                    partition.name(),
+                    partition.isSuspended() ? "suspended" : state.name().toLowerCase(Locale.ROOT));
             healthy &= state == HostedPartition.State.SERVING || (toleratesTakeovers && !hasLastingOutage(partition));
             String problem = partition.sample().checkpointProblem();
             if (!problem.isEmpty()) {

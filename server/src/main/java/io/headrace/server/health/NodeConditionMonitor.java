@@ -46,7 +46,7 @@ public final class NodeConditionMonitor {
         Set<String> blocked = new HashSet<>();
         Set<String> localState = new HashSet<>(checkpoints.cachedPartitions());
         for (HostedPartition<?, ?> partition : host.partitions()) {
-            if (partition.hasLocalDiskFailure()) {
+            if (partition.mayOpenElsewhere()) {
                 blocked.add(partition.name());
             } else if (partition.state() == HostedPartition.State.SERVING) {
                 localState.add(partition.name());

@@ -34,6 +34,13 @@ public record Problem(Kind kind, String subject, String message) {
                 "A checkpoint file has no intact copy",
                 "keep the node running until it has stored new checkpoints, and check the storage"),
 
+        // Nodes
+        NODE_ISOLATED(
+                true,
+                1,
+                "A running node accepts no connections from the other nodes",
+                "check its firewall, its host name and its advertised-bus setting"),
+
         // The log
         DISK_FAILING(true, 1, "A server's disk is full or unresponsive", "free up disk space, or repair the disk"),
         BOOKIE_MISSING(

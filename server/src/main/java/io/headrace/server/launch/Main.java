@@ -2,6 +2,7 @@
 package io.headrace.server.launch;
 
 import io.headrace.server.FatalErrorHandler;
+import io.headrace.server.Server;
 import io.headrace.server.cli.CommandRunner;
 import io.headrace.server.cli.text.Console;
 import java.io.InputStream;
@@ -12,7 +13,7 @@ import java.util.Map;
 
 /** The entry point for all commands. */
 public final class Main {
-    private static final String DNS_CACHE_SECONDS = "3";
+    private static final String DNS_CACHE_SECONDS = "" + Server.ADDRESS_CACHE_SECONDS;
 
     private static final List<Class<?>> SERVER_COMMANDS = List.of(
             ServiceCommands.Standalone.class,

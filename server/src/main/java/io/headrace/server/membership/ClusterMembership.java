@@ -32,7 +32,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -111,14 +110,13 @@ public final class ClusterMembership {
         }
     }
 
-    /**
-     * Starts the component that decides which stored formats this node may write.
-     *
-     * @param view supplies the current view, or an empty one while ZooKeeper is unreachable
-     */
-    public FormatUpgrader startFormatUpgrader(Member self, Supplier<ClusterView> view) {
+    /** Starts the component that decides which stored formats this node may write. */
+    public FormatUpgrader startFormatUpgrader(Member self, ZooKeeperRegistry registry, ClusterState state) {
         FormatUpgrader upgrader = new FormatUpgrader(
-                self.storedLevel(), view, settings.get(Settings.FORMAT_UPGRADE_DELAY), new ZooKeeperUpdater());
+                self.storedLevel(),
+                () -> registry.isConnected() ? state.view() : ClusterView.EMPTY,
+                settings.get(Settings.FORMAT_UPGRADE_DELAY),
+                new ZooKeeperUpdater(registry));
         upgrader.start();
         return upgrader;
     }
@@ -291,19 +289,16 @@ public final class ClusterMembership {
         return true;
     }
 
-    private final class ZooKeeperUpdater implements FormatUpgrader.ClusterUpdater {
+    private record ZooKeeperUpdater(ZooKeeperRegistry registry) implements FormatUpgrader.ClusterUpdater {
         @Override
         public boolean raise(FeatureLevel level) throws InterruptedException {
-            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
-                return admin.view().featureLevel().supports(level) && admin.raiseStoredLevel(level);
-            }
+            ClusterAdmin admin = registry.admin();
+            return admin.view().featureLevel().supports(level) && admin.raiseStoredLevel(level);
         }
 
         @Override
         public void drain(String node) throws InterruptedException {
-            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
-                admin.setWeight(node, 0);
-            }
+            registry.admin().setWeight(node, 0);
         }
     }
 }

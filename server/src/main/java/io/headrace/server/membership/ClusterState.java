@@ -77,7 +77,7 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
     }
 
     /**
-     * Returns whether the view is current. Without a session, this node owns no partitions and cannot determine their
+     * Returns whether the view is current. Without a session, this node serves no partitions and cannot determine their
      * owners.
      */
     public boolean isCurrent() {
@@ -133,7 +133,7 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
 
     @Override
     public List<Endpoint> controllers() {
-        return view.nodes().values().stream()
+        return view.reachableNodes().stream()
                 .map(NodeInfo::controller)
                 .sorted((one, other) -> one.toString().compareTo(other.toString()))
                 .toList();

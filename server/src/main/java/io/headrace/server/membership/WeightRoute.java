@@ -6,7 +6,7 @@ import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
-import io.headrace.verticles.zookeeper.ClusterAdmin;
+import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.RoutingContext;
@@ -17,21 +17,20 @@ import java.util.Set;
  * {@code headrace cluster weigh}.
  */
 public final class WeightRoute {
-    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
     private static final int MAX_WEIGHT = 100;
     private static final String WEIGHT = "weight";
 
     private final Vertx vertx;
-    private final String zooKeeper;
+    private final ZooKeeperRegistry registry;
 
-    private WeightRoute(Vertx vertx, String zooKeeper) {
+    private WeightRoute(Vertx vertx, ZooKeeperRegistry registry) {
         this.vertx = vertx;
-        this.zooKeeper = zooKeeper;
+        this.registry = registry;
     }
 
     /** Registers the route. Call after mounting the gateway routes, which read request bodies. */
-    public static void mount(ApiRouter router, Vertx vertx, String zooKeeper) {
-        router.put("/v1/nodes/:node", Operation.WEIGH_NODE).handler(new WeightRoute(vertx, zooKeeper)::handle);
+    public static void mount(ApiRouter router, Vertx vertx, ZooKeeperRegistry registry) {
+        router.put("/v1/nodes/:node", Operation.WEIGH_NODE).handler(new WeightRoute(vertx, registry)::handle);
     }
 
     private void handle(RoutingContext context) {
@@ -40,7 +39,7 @@ public final class WeightRoute {
                 .allowOnly(Set.of(WEIGHT))
                 .number(WEIGHT, 0, MAX_WEIGHT);
         Future<Boolean> done = vertx.executeBlocking(() -> {
-            if (!setWeight(node, weight)) {
+            if (!registry.admin().setWeight(node, weight)) {
                 throw new ProblemException(404, "node " + node + " is not running");
             }
             return true;
@@ -48,11 +47,5 @@ public final class WeightRoute {
         HttpAuthHandler.auditChange(context, done)
                 .onSuccess(ignored -> context.response().setStatusCode(204).end())
                 .onFailure(context::fail);
-    }
-
-    private boolean setWeight(String node, int weight) throws InterruptedException {
-        try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            return admin.setWeight(node, weight);
-        }
     }
 }

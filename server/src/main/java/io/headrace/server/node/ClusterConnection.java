@@ -58,7 +58,7 @@ record ClusterConnection(
             LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts());
             Optional<ClusterSecurityStore> accounts = certificate
                     .filter(present -> settings.get(Settings.SECURITY).hasAccounts())
-                    .map(present -> joinAccounts(settings, started, present, tier2, self));
+                    .map(present -> joinAccounts(settings, started, storage, present, tier2, self));
             try (ClusterAdmin admin = ClusterAdmin.connect(settings.requireZooKeeper(), CONNECT_MILLIS)) {
                 Quorums quorums = storage.resolveQuorums(admin, plannedBookies);
                 BookKeeperLogStore logs = started.add("logs", storage.connectLogs(quorums), BookKeeperLogStore::close);
@@ -76,12 +76,13 @@ record ClusterConnection(
     private static ClusterSecurityStore joinAccounts(
             Settings settings,
             StartedComponents started,
+            ClusterStorage storage,
             ProcessCertificate certificate,
             LongTermStorage tier2,
             ClusterMembership.Member self) {
         try {
             ClusterSecurityStore store = started.add(
-                    "accounts", new ClusterSecurityStore(settings.requireZooKeeper()), ClusterSecurityStore::close);
+                    "accounts", new ClusterSecurityStore(storage.session().share()), ClusterSecurityStore::close);
             store.join(ServerSecurity.seedFiles(settings, certificate), tier2.chunks(), self.storedLevel());
             return store;
         } catch (IOException | IllegalArgumentException e) {

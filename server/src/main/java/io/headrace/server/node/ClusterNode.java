@@ -54,10 +54,11 @@ import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
-import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.ClusteredVertx;
+import io.headrace.verticles.cluster.FailureDetector;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
+import io.headrace.verticles.cluster.RejoinGate;
 import io.headrace.verticles.control.ControlVerticle;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
@@ -66,7 +67,6 @@ import io.headrace.verticles.host.VertxLoop;
 import io.headrace.verticles.net.TcpProbe;
 import io.headrace.verticles.wire.TransitPolicy;
 import io.headrace.verticles.wire.WireNode;
-import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.headrace.verticles.zookeeper.ZooKeeperRegistry;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -204,25 +204,32 @@ public final class ClusterNode {
                 all.streams,
                 storage.watchSpace(data, logs));
         CommandBuses buses = startCommandBuses(vertx, self.node(), all);
-        TcpProbe probe = new TcpProbe(vertx, ClusterMonitor.CONNECT_TIMEOUT_MILLIS);
         FailureDetectorVerticle detector = new FailureDetectorVerticle(
-                self.node(), sessionMillis + SESSION_EXPIRY_MARGIN_MILLIS, buses.segments, probe, registry::evict);
+                self.node(),
+                sessionMillis + SESSION_EXPIRY_MARGIN_MILLIS,
+                buses.segments,
+                new TcpProbe(vertx, FailureDetector.CONNECT_TIMEOUT_MILLIS),
+                registry::reportUnreachable,
+                registry::evict);
         Await.result("starting the failure detector", vertx.deployVerticle(detector), ServerAssembly.STARTUP_TIMEOUT);
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
-        PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions);
+        logs.prober().setLostHosts(name -> detector.failures().values().stream()
+                .anyMatch(failure ->
+                        !failure.isRefusal() && failure.address().host().equals(name)));
+        PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions, host);
         fenced.keeper = keeper::onFenced;
         FormationGate formation = new FormationGate(
                 self.isFounder() ? settings.get(Settings.MEMBERS).size() : 0,
                 List.of(keeper, startBalancer(vertx, self.node(), registry, partitions, host)));
-        all.state.addListener(formation);
+        all.state.addListener(new RejoinGate(formation, (millis, task) -> vertx.setTimer(millis, id -> task.run())));
         registry.listen(all.state);
         DiskProbe disk = started.add("disk probe", DiskProbe.start(data), DiskProbe::close);
         NodeConditionMonitor condition =
                 new NodeConditionMonitor(self.node(), host, logs.prober(), disk, tier2.claim(), checkpoints);
         scheduleConditionCheck(vertx, keeper, condition);
 
-        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, probe);
+        ClusterMonitor monitor = startMonitor(vertx, self.node(), counts, all.state, registry, detector);
         ServerAssembly server = new ServerAssembly(
                 settings,
                 started,
@@ -245,6 +252,7 @@ public final class ClusterNode {
         BookieHealth bookies = new BookieHealth(logs, connection.quorums().ensemble());
         health.addSource(bookies::problems);
         health.addSource(condition::problems);
+        health.addSource(monitor::problems);
         NodeMetrics metrics = server.metrics();
         metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);
@@ -258,7 +266,7 @@ public final class ClusterNode {
 
         IntegrityRoutes integrity = server.startVerification(
                 ScrubPositions.inCluster(logs.scrubPositions()), self.node(), all.state::ownerOf);
-        NodeInfo nodeInfo = startListeners(joined, self.node(), all, server, integrity)
+        NodeInfo nodeInfo = startListeners(joined, self.node(), all, registry, server, integrity)
                 .withHazelcast(applications.map(ApplicationBus::advertised));
 
         membership.announce(registry, nodeInfo);
@@ -290,10 +298,7 @@ public final class ClusterNode {
 
     private void startFormatUpgrader(ClusterMembership.Member self, ZooKeeperRegistry registry, AllPartitions all) {
         FormatUpgrader formats = started.add(
-                "format upgrader",
-                membership.startFormatUpgrader(
-                        self, () -> registry.isConnected() ? all.state.view() : ClusterView.EMPTY),
-                FormatUpgrader::close);
+                "format upgrader", membership.startFormatUpgrader(self, registry, all.state), FormatUpgrader::close);
         all.segments.setFeatureLevel(formats::level);
         all.streams.setFeatureLevel(formats::level);
         connection.accounts().ifPresent(accounts -> accounts.setFeatureLevel(formats::level));
@@ -304,12 +309,15 @@ public final class ClusterNode {
             ClusteredVertx.JoinResult joined,
             String id,
             AllPartitions all,
+            ZooKeeperRegistry registry,
             ServerAssembly server,
             IntegrityRoutes integrity)
             throws InterruptedException {
         int storePort = server.startStore();
-        int controllerPort = startController(server, all);
-        int httpPort = server.startHttp(gatewayRoutes(id, all, controllerPort, server, integrity));
+        ControlVerticle control = server.startController(all.state);
+        control.setProblemSource(() -> ClusterProblems.collect(registry.admin()));
+        int controllerPort = control.port();
+        int httpPort = server.startHttp(gatewayRoutes(id, all, registry, controllerPort, server, integrity));
         NodeInfo node = new NodeInfo(
                 id,
                 advertised.store(storePort),
@@ -320,18 +328,13 @@ public final class ClusterNode {
         return listeners.withInternalAddresses(node, storePort, httpPort);
     }
 
-    private int startController(ServerAssembly server, AllPartitions all) throws InterruptedException {
-        ControlVerticle control = server.startController(all.state);
-        control.setProblemSource(() -> {
-            try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, sessionMillis)) {
-                return ClusterProblems.collect(admin);
-            }
-        });
-        return control.port();
-    }
-
     private Listeners.Routes gatewayRoutes(
-            String node, AllPartitions all, int controllerPort, ServerAssembly server, IntegrityRoutes integrity) {
+            String node,
+            AllPartitions all,
+            ZooKeeperRegistry registry,
+            int controllerPort,
+            ServerAssembly server,
+            IntegrityRoutes integrity) {
         HeadraceClient client = listeners.createInternalClient(
                 listenerConfig.localControllerUri(controllerPort, security.advertisesTls()),
                 () -> all.state.view().nodes().values());
@@ -339,7 +342,7 @@ public final class ClusterNode {
         gatewayClient = Optional.of(client);
         return server.gatewayRoutes(client, integrity, List::of, router -> {
             NodeRelay.mount(router, listeners.gatewayVertx(), node, all.state::view, security);
-            WeightRoute.mount(router, listeners.gatewayVertx(), zooKeeper);
+            WeightRoute.mount(router, listeners.gatewayVertx(), registry);
         });
     }
 
@@ -349,13 +352,13 @@ public final class ClusterNode {
             PartitionCounts counts,
             ClusterState state,
             ZooKeeperRegistry registry,
-            TcpProbe probe) {
+            FailureDetectorVerticle detector) {
         ClusterMonitor monitor = new ClusterMonitor(
                 nodeId,
                 counts,
                 state::view,
                 state::isCurrent,
-                probe::probe,
+                detector::failures,
                 registry::report,
                 System::currentTimeMillis);
         scheduleCheck(vertx, monitor);
@@ -363,8 +366,10 @@ public final class ClusterNode {
     }
 
     private static void scheduleCheck(Vertx vertx, ClusterMonitor monitor) {
-        vertx.setTimer(
-                ClusterMonitor.PERIOD_MILLIS, id -> monitor.check().onComplete(done -> scheduleCheck(vertx, monitor)));
+        vertx.setTimer(ClusterMonitor.PERIOD_MILLIS, id -> {
+            scheduleCheck(vertx, monitor);
+            monitor.check();
+        });
     }
 
     private ClusteredVertx.JoinResult startEventLoops(
@@ -433,7 +438,7 @@ public final class ClusterNode {
     }
 
     private static PartitionOwnershipManager createKeeper(
-            Vertx vertx, String nodeId, ZooKeeperRegistry registry, NodePartitions partitions) {
+            Vertx vertx, String nodeId, ZooKeeperRegistry registry, NodePartitions partitions, PartitionHost host) {
         VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
         PartitionOwnershipManager.Lifecycle lifecycle = new PartitionOwnershipManager.Lifecycle() {
             @Override
@@ -457,6 +462,17 @@ public final class ClusterNode {
             public void abandon(String partition, String reason, Runnable closed) {
                 LOG.info("Abandoning partition {}", partition);
                 partitions.abandon(partition, reason).onComplete(done -> closed.run());
+            }
+
+            @Override
+            public void suspend(String partition) {
+                host.suspend(partition);
+            }
+
+            @Override
+            public void resume(String partition) {
+                LOG.info("Resuming partition {}", partition);
+                host.resume(partition);
             }
 
             @Override

@@ -42,7 +42,8 @@ final class RebuildReport {
                 one.intact() + other.intact(),
                 one.recovered() + other.recovered(),
                 one.lost() + other.lost(),
-                Math.max(one.lastChangeMillis(), other.lastChangeMillis()));
+                Math.max(one.lastChangeMillis(), other.lastChangeMillis()),
+                one.isLossUnknown() || other.isLossUnknown());
     }
 
     void addGroup(String group, String result) {
@@ -65,7 +66,9 @@ final class RebuildReport {
         streams.forEach((name, totals) -> out.printf(format, cells(name, totals)));
         out.printf(
                 format,
-                cells("total", streams.values().stream().reduce(new Outcome("", 0, 0, 0, 0), RebuildReport::sum)));
+                cells(
+                        "total",
+                        streams.values().stream().reduce(new Outcome("", 0, 0, 0, 0, false), RebuildReport::sum)));
         printSection(
                 out,
                 "Reader groups",
@@ -86,7 +89,7 @@ final class RebuildReport {
             name,
             Units.bytes(totals.intact()),
             Units.bytes(totals.recovered()),
-            Units.bytes(totals.lost()),
+            totals.isLossUnknown() ? "unknown" : Units.bytes(totals.lost()),
             totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000)
         };
     }

@@ -3,6 +3,7 @@ package io.headrace.server.security;
 
 import io.headrace.client.UnavailableException;
 import io.headrace.persistence.bookkeeper.SharedZnode;
+import io.headrace.persistence.bookkeeper.ZooKeeperSession;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.security.FileSecurityStore;
 import io.headrace.security.SecurityDocuments;
@@ -37,6 +38,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     private static final int REFRESH_MILLIS = 100;
     private static final int MAINTENANCE_MILLIS = 1_000;
     private static final int MAX_LISTED_DIFFERENCES = 10;
+    private static final int SESSION_MILLIS = 10_000;
 
     /** One thread follows ZooKeeper while the other may wait for long-term storage. */
     private final ScheduledExecutorService executor =
@@ -55,7 +57,12 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
 
     /** Starts connecting. The store is empty until it has been loaded, joined or changed. */
     public ClusterSecurityStore(String zooKeeper) throws IOException {
-        this.znode = new SharedZnode(zooKeeper, PATH, executor);
+        this(new ZooKeeperSession(zooKeeper, SESSION_MILLIS));
+    }
+
+    /** Like {@link #ClusterSecurityStore(String)}, with a session that {@link #close} closes. */
+    public ClusterSecurityStore(ZooKeeperSession session) {
+        this.znode = new SharedZnode(session, PATH);
     }
 
     /**

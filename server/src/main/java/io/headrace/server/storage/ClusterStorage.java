@@ -5,6 +5,7 @@ import io.headrace.engine.log.LogException;
 import io.headrace.persistence.bookkeeper.BookKeeperLogStore;
 import io.headrace.persistence.bookkeeper.LogOptions;
 import io.headrace.persistence.bookkeeper.QuorumDetector;
+import io.headrace.persistence.bookkeeper.ZooKeeperSession;
 import io.headrace.persistence.bookkeeper.ZooKeeperTokenIssuer;
 import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +55,7 @@ public final class ClusterStorage {
     private final int sessionMillis;
     private final Optional<ProcessCertificate> certificate;
     private final URI tier;
+    private @Nullable ZooKeeperSession session;
 
     /**
      * @param certificate authenticates this node to other cluster processes; empty if security is off
@@ -70,6 +73,18 @@ public final class ClusterStorage {
         this.sessionMillis = sessionMillis;
         this.certificate = certificate;
         this.tier = requireAddress(settings);
+    }
+
+    /**
+     * Returns the session of the logs, the storage tokens and the accounts, and opens it on first use. The registry needs its
+     * own, because it abandons a session to give up its claims.
+     */
+    public ZooKeeperSession session() throws IOException {
+        if (session == null) {
+            session = started.add(
+                    "ZooKeeper session", new ZooKeeperSession(zooKeeper, sessionMillis), ZooKeeperSession::close);
+        }
+        return session;
     }
 
     /**
@@ -114,7 +129,9 @@ public final class ClusterStorage {
     public LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts)
             throws IOException, InterruptedException {
         ZooKeeperTokenIssuer issuer = started.add(
-                "storage tokens", new ZooKeeperTokenIssuer(logOptions(), facts.id()), ZooKeeperTokenIssuer::close);
+                "storage tokens",
+                new ZooKeeperTokenIssuer(session().share(), logOptions(), facts.id()),
+                ZooKeeperTokenIssuer::close);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
                 LongTermStorage.open(settings, data, Optional.empty(), storage -> issuer),
@@ -138,7 +155,7 @@ public final class ClusterStorage {
      * Connects to the log store. Waits for the bookies, which may start later than this node when the whole cluster
      * starts.
      */
-    public BookKeeperLogStore connectLogs(Quorums quorums) throws InterruptedException {
+    public BookKeeperLogStore connectLogs(Quorums quorums) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
         boolean logged = false;
         while (true) {
@@ -165,10 +182,11 @@ public final class ClusterStorage {
      * Connects and verifies that the bookies are writable. Otherwise a node that reaches only ZooKeeper would acquire
      * partitions that it cannot open.
      */
-    private BookKeeperLogStore connectAndVerifyLogs(Quorums quorums) throws InterruptedException {
+    private BookKeeperLogStore connectAndVerifyLogs(Quorums quorums) throws IOException, InterruptedException {
         BookKeeperLogStore logs = BookKeeperLogStore.connect(
                 logOptions().withQuorums(quorums.ensemble(), quorums.write(), quorums.ack()),
-                CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD));
+                CompressionPolicy.fixed(settings.get(Settings.COMPRESSION) == CompressionType.ZSTD),
+                session());
         try {
             logs.verifyWritable();
             logs.monitorBookies();

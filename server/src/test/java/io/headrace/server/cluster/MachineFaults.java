@@ -28,6 +28,7 @@ final class MachineFaults {
     private static final String LOST_BOOKIE = "bookie_(unresponsive|missing)";
     private static final Duration SLOW_SYNC = Duration.ofSeconds(1);
     private static final Duration SHARED_FAULT_TIME = Duration.ofSeconds(20);
+    private static final Duration ZOOKEEPER_OUTAGE = Duration.ofSeconds(10);
     private static final int BUSY_THREADS_PER_CPU = 4;
 
     private interface Injector {
@@ -60,6 +61,8 @@ final class MachineFaults {
                 fault("replaced", MachineFaults::replaceWhileSuspended),
                 fault("no-inbound", round -> round.loseTraffic("input", "iif eth0")),
                 fault("no-outbound", round -> round.loseTraffic("output", "oif eth0")),
+                fault("no-connections", MachineFaults::blockIncomingConnections),
+                fault("broken-link", MachineFaults::breakLink),
                 fault("no-bookies", MachineFaults::cutOffFromBookies),
                 fault(NO_STORAGE, MachineFaults::cutOffFromStorage),
                 fault("slow-disk", MachineFaults::slowDownDisk),
@@ -67,6 +70,7 @@ final class MachineFaults {
                 fault("lost-bookie", MachineFaults::loseBookie),
                 fault("power-failure", MachineFaults::failPower),
                 fault("all-no-bookies", MachineFaults::cutAllOffFromBookies),
+                fault("all-no-zookeeper", MachineFaults::cutAllOffFromZooKeeper),
                 fault("all-" + NO_STORAGE, MachineFaults::loseSessionsDuringStorageOutage),
                 fault("cpu-overload", MachineFaults::overloadCpus));
     }
@@ -81,6 +85,9 @@ final class MachineFaults {
     /** Prefers a machine with partitions. A node has none for two minutes after several failures. */
     private TestMember selectVictim(String fault, Random random) {
         List<TestMember> candidates = new ArrayList<>(machines);
+        if (fault.equals("broken-link")) {
+            candidates.removeIf(machine -> roleOf(machine).equals("leader"));
+        }
         if (fault.matches(".*-(leader|follower)")) {
             candidates.removeIf(machine -> !fault.endsWith(roleOf(machine)));
         }
@@ -200,6 +207,52 @@ final class MachineFaults {
         network.machineOf(victim).drop(hook, match);
         oracle.awaitProgress();
         oracle.awaitReport(victim, LOST_BOOKIE);
+    }
+
+    /** The node keeps its session, because its own connections work. */
+    private void blockIncomingConnections() throws Exception {
+        for (int port : cluster.portsOf(TestMember.node(victim.number()))) {
+            network.machineOf(victim).drop("input", "iif eth0 tcp dport " + port);
+        }
+        oracle.awaitProgress();
+        oracle.awaitReport(victim, "node_isolated");
+        assertThat(cluster.view().owners()).doesNotContainValue(victim.host());
+    }
+
+    private void breakLink() throws Exception {
+        Machine machine = network.machineOf(victim);
+        // A ZooKeeper follower needs its link to the leader.
+        String peer = others().stream()
+                .filter(other -> !roleOf(other).equals("leader"))
+                .map(other -> network.machineOf(other).address())
+                .findFirst()
+                .orElseThrow();
+        assertNothingMovesDuring(
+                () -> {
+                    machine.drop("input", "ip saddr " + peer);
+                    machine.drop("output", "ip daddr " + peer);
+                },
+                machine::repair);
+    }
+
+    private void cutAllOffFromZooKeeper() throws Exception {
+        ClusterView before = cluster.view();
+        long start = System.nanoTime();
+        for (TestMember machine : machines) {
+            dropRequests(machine, Kind.ZOOKEEPER);
+        }
+        oracle.await("the outage ends", () -> System.nanoTime() - start > ZOOKEEPER_OUTAGE.toNanos());
+        for (TestMember machine : machines) {
+            network.machineOf(machine).repair();
+        }
+        oracle.awaitWritesAfterRepair();
+        oracle.awaitProgress();
+        if (cluster.view()
+                .assignment()
+                .flappingWarnings()
+                .equals(before.assignment().flappingWarnings())) {
+            assertThat(cluster.view().owners()).isEqualTo(before.owners());
+        }
     }
 
     private void cutOffFromBookies() throws Exception {

@@ -86,6 +86,12 @@ final class MachineOracle implements AutoCloseable {
         observe(String.format(Locale.ROOT, "longest write %.1f s", writer.maxLatencyMillis() / 1e3));
     }
 
+    /** Records how long writes take to resume after a fault that no cluster can tolerate. */
+    void awaitWritesAfterRepair() throws Exception {
+        long millis = writer.millisUntilAllAcknowledged(System.nanoTime());
+        observe(String.format(Locale.ROOT, "writes resumed %.1f s after the repair", millis / 1e3));
+    }
+
     boolean hasWrittenSince(long nanos) {
         return writer.areAllAcknowledged(nanos);
     }

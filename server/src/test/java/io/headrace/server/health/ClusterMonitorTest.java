@@ -6,17 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.FailureDetector;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
-import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +22,7 @@ final class ClusterMonitorTest {
     private static final Endpoint PORT = new Endpoint("host.test", 1);
 
     private final Map<String, NodeInfo> nodes = new HashMap<>();
-    private final Set<Integer> unreachablePorts = new HashSet<>();
+    private final Map<String, FailureDetector.Failure> failures = new HashMap<>();
     private final List<NodeReport> reports = new ArrayList<>();
     private boolean hasSession = true;
     private long clock = 1_000_000;
@@ -34,8 +32,7 @@ final class ClusterMonitorTest {
             new PartitionCounts(1, 1),
             () -> new ClusterView(1, nodes, Map.of()),
             () -> hasSession,
-            endpoint -> Future.succeededFuture(
-                    unreachablePorts.contains(endpoint.port()) ? Optional.of("refused") : Optional.empty()),
+            () -> failures,
             (report, written) -> {
                 reports.add(report);
                 written.accept(zooKeeperClock);
@@ -47,7 +44,7 @@ final class ClusterMonitorTest {
     }
 
     private JsonObject check() {
-        assertThat(monitor.check().succeeded()).isTrue();
+        monitor.check();
         return monitor.toJson();
     }
 
@@ -62,40 +59,34 @@ final class ClusterMonitorTest {
     }
 
     @Test
-    void reportsNodeUnreachableAfterTwoFailures() {
+    void publishesConnectionFailuresOfLiveNodes() {
         addNode("me", 10);
         addNode("a", 11);
         addNode("b", 12);
-        addNode("unknown", 0);
-        unreachablePorts.addAll(Set.of(0, 10, 12));
         assertThat(check().getJsonObject("unreachable")).isEmpty();
+        failures.put("b", new FailureDetector.Failure(new Endpoint("host.test", 12), "refused"));
         JsonObject second = check();
         assertThat(second.getJsonObject("unreachable").getMap()).isEqualTo(Map.of("b", "host.test:12: refused"));
-        assertThat(second.getJsonArray("nodes")).isEqualTo(new JsonArray(List.of("a", "b", "me", "unknown")));
+        assertThat(second.getJsonArray("nodes")).isEqualTo(new JsonArray(List.of("a", "b", "me")));
         assertThat(reports)
                 .containsExactly(
                         new NodeReport(1_000_000, Map.of(), List.of()),
                         new NodeReport(1_000_000, Map.of("b", "host.test:12: refused"), List.of()));
 
-        unreachablePorts.remove(12);
-        assertThat(check().getJsonObject("unreachable")).isEmpty();
-        unreachablePorts.add(12);
-        assertThat(check().getJsonObject("unreachable"))
-                .as("after a single failure")
-                .isEmpty();
         nodes.remove("b");
         assertThat(check().getJsonObject("unreachable")).isEmpty();
     }
 
     @Test
-    void probesLargeClusterInRotation() {
-        for (int port = 1; port <= 100; port++) {
-            addNode("n" + port, port);
-            unreachablePorts.add(port);
-        }
-        for (int probed = 0; probed <= 100; probed += ClusterMonitor.PROBES_PER_CHECK) {
-            assertThat(check().getJsonObject("unreachable")).hasSize(probed);
-        }
+    void reportsProblemAndIsNotReadyWhileUnreachable() {
+        addNode("me", 10);
+        addNode("a", 11);
+        addNode("b", 12);
+        assertThat(monitor.isReady()).isTrue();
+        nodes.replaceAll((id, node) -> id.equals("me") ? node : node.withUnreachable(Set.of("me")));
+
+        assertThat(monitor.isReady()).isFalse();
+        assertThat(monitor.problems()).singleElement().asString().contains("node me at host.test:10");
     }
 
     @Test

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 final class ClusterRebuildTest {
@@ -158,6 +160,27 @@ final class ClusterRebuildTest {
                 .doesNotContain("are lost");
     }
 
+    /** Inline events have no other copy, and an idle partition does not rewrite its checkpoint. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void replacesStoredCheckpointsThatWereDeleted(boolean whileRunning) throws Exception {
+        for (int restart = 0; restart < 3; restart++) {
+            cluster.checkpointAndStopNodes();
+            cluster.startNode();
+        }
+        if (!whileRunning) {
+            cluster.stopNodes();
+        }
+        Files.move(checkpoints(), directory.resolve("deleted"));
+        if (!whileRunning) {
+            cluster.startNode();
+            assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 100));
+        }
+        cluster.stopNodes();
+
+        assertThat(cluster.expect(0, rebuild)).doesNotContain("no usable checkpoint", "unknown");
+    }
+
     @Test
     void adjustsOlderSegmentsToCurrentStreams() throws Exception {
         Path earlier = restartAndCopyCheckpoints();
@@ -239,6 +262,7 @@ final class ClusterRebuildTest {
 
         assertThat(cluster.expect(0, rebuild + " --apply"))
                 .containsSubsequence("STREAM", "shop/orders", "shop/billing: continues", "no usable checkpoint")
+                .containsPattern("shop/orders .* unknown ")
                 .doesNotContain("are lost");
 
         cluster.startNode();

@@ -3,12 +3,20 @@ package io.headrace.server.node;
 
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.loop.ClientLoopGroup;
+import io.headrace.client.internal.wire.StoreConnection;
+import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.codecs.node.Endpoint;
+import io.headrace.codecs.wire.SegmentRequest;
+import io.headrace.persistence.bookkeeper.LossyProxy;
 import io.headrace.persistence.ensemble.TestEnsemble;
 import io.headrace.server.Server;
 import io.headrace.server.StartException;
@@ -22,6 +30,7 @@ import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -33,6 +42,8 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,6 +52,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +64,7 @@ final class NodesTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final StreamName STREAM = StreamName.of("s/events");
     private static final int EVENTS = 200;
+    private static final int PARTITIONS = 5;
 
     @TempDir
     Path directory;
@@ -83,7 +96,7 @@ final class NodesTest {
 
     private Map<String, String> options(String id) {
         return ClusterSpec.defaults()
-                .withPartitions(4, 1)
+                .withPartitions(PARTITIONS - 1, 1)
                 .withQuorums("1/1/1")
                 .withoutHazelcast()
                 .with("session-timeout", "4s")
@@ -123,7 +136,7 @@ final class NodesTest {
     }
 
     @Test
-    void evictsNodeWhoseEventBusPortRefusesConnections() throws Exception {
+    void movesPartitionsOffNodeThatAcceptsNoConnections() throws Exception {
         try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
             zooKeeper = ensemble.connectString();
             try (Node a = start(options("a"));
@@ -131,19 +144,115 @@ final class NodesTest {
                     Node c = start(options("c"));
                     ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 20_000)) {
                 awaitBalance();
-                // The segment lookups ensure that both observers have reached the node.
                 writeAndRead(a, b);
                 assertThat(countEvents(c)).isEqualTo(EVENTS);
                 long first = admin.view().incarnationOf("b");
 
                 b.forwarder("bus").close();
 
-                eventually("the node has rejoined in a new session", () -> {
+                eventually("the node has rejoined without partitions", () -> {
                     ClusterView view = admin.view();
-                    return view.nodes().containsKey("b") && view.incarnationOf("b") != first;
+                    return view.nodes().containsKey("b")
+                            && view.incarnationOf("b") != first
+                            && view.owners().size() == PARTITIONS
+                            && !view.owners().containsValue("b");
                 });
+                assertThat(countEvents(c)).isEqualTo(EVENTS);
+                assertThat(get(a.http() + "/health")).contains("node_isolated", "cannot connect to node b");
+                eventually("the node is not ready", () -> readiness(b).equals(OptionalInt.of(503)));
             }
         }
+    }
+
+    @Test
+    void resumesPartitionsWithoutRecoveryAfterZooKeeperOutage() throws Exception {
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"));
+                LossyProxy proxy = LossyProxy.to(ensemble.connectString())) {
+            zooKeeper = proxy.address();
+            try (Node a = start(options("a"));
+                    HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + a.controller()))) {
+                createStream(client);
+                var writer = client.writer(STREAM, Serializers.utf8());
+                var read = client.reader(STREAM, Serializers.utf8())
+                        .events()
+                        .take(2)
+                        .map(event -> event.value())
+                        .toList()
+                        .toFuture();
+                writer.write("key", "before").ignoreElement().blockingAwait();
+                eventually(() -> recoveryTimes(a).size() == PARTITIONS);
+                List<String> recoveries = recoveryTimes(a);
+
+                proxy.block();
+                eventually("the partitions are suspended", () -> get(a.http() + "/health")
+                        .contains("\"suspended\""));
+                var written = writer.write("key", "during").toFuture();
+                proxy.unblock();
+
+                written.get();
+                assertThat(read.get()).containsExactly("before", "during");
+                awaitReady(a);
+                assertThat(recoveryTimes(a)).isEqualTo(recoveries);
+            }
+        }
+    }
+
+    private static List<String> recoveryTimes(Node node) throws IOException, InterruptedException {
+        return get(node.http() + "/metrics")
+                .lines()
+                .filter(line -> line.startsWith("headrace_partition_recovery_seconds") && !line.endsWith(" 0.0"))
+                .sorted()
+                .toList();
+    }
+
+    /** The store's connections stay open, as after the loss of its machine. */
+    @Test
+    void leavesSilentStoreOnceItHasBeenReplaced() throws Exception {
+        try (TestEnsemble ensemble = TestEnsemble.start(directory.resolve("storage"))) {
+            zooKeeper = ensemble.connectString();
+            ClientLoopGroup loops = ClientLoopGroup.start(1);
+            try (Node b = startBehindNat(options("b"));
+                    HeadraceClient client = HeadraceClient.connect(URI.create("tcp://" + b.controller()))) {
+                createStream(client);
+                LoopResources resources = LoopResources.createAll(
+                                loops, ClientOptions.of(URI.create("tcp://" + b.controller())))
+                        .get(0);
+                String segment = STREAM + "/0.#epoch.0";
+                StoreConnection connection = onLoop(
+                                resources, () -> resources.stores().connect(segment, Purpose.REQUEST))
+                        .get();
+                try (Node a = start(options("a"));
+                        ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, 20_000)) {
+                    admin.setWeight("b", 0);
+                    eventually(() -> Collections.frequency(admin.view().owners().values(), "a") == PARTITIONS);
+                    awaitReady(a);
+                    b.forwarder("store").blackhole();
+
+                    assertThatThrownBy(onLoop(
+                                    resources,
+                                    () -> connection.request(
+                                            id -> new SegmentRequest.GetStreamSegmentInfo(id, segment, ""),
+                                            Duration.ofMinutes(1)))::get)
+                            .hasMessageContaining("the store has been replaced");
+                }
+            } finally {
+                loops.close().await();
+            }
+        }
+    }
+
+    private static <T> CompletableFuture<T> onLoop(LoopResources resources, Supplier<Future<T>> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        resources.loop().execute(() -> call.get().onComplete(result::complete, result::completeExceptionally));
+        return result;
+    }
+
+    private static void createStream(HeadraceClient client) {
+        client.administration()
+                .createScope(STREAM.scope())
+                .flatMap(created -> client.administration().createStream(STREAM, StreamConfiguration.fixed(8)))
+                .ignoreElement()
+                .blockingAwait();
     }
 
     private static long countEvents(Node node) {
@@ -305,11 +414,7 @@ final class NodesTest {
         assertThat(view().owners()).containsValue("a").containsValue("b");
         try (HeadraceClient client = HeadraceClient.connect(
                 URI.create("tcp://" + a.server.addresses().controller()))) {
-            client.administration()
-                    .createScope(STREAM.scope())
-                    .flatMap(created -> client.administration().createStream(STREAM, StreamConfiguration.fixed(8)))
-                    .ignoreElement()
-                    .blockingAwait();
+            createStream(client);
             client.writer(STREAM, Serializers.utf8())
                     .writeAll(Flowable.range(0, EVENTS).map(i -> "event " + i), event -> event)
                     .blockingAwait();

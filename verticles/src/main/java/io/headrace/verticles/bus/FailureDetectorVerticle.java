@@ -3,14 +3,14 @@ package io.headrace.verticles.bus;
 
 import io.headrace.verticles.cluster.ClusterRegistry;
 import io.headrace.verticles.cluster.ClusterView;
-import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.FailureDetector;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.net.TcpProbe;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
-import io.vertx.core.eventbus.Message;
-import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -18,9 +18,6 @@ import java.util.function.ObjLongConsumer;
 
 /** Runs a {@link FailureDetector} on the event bus. Once the verticle is deployed, its methods are thread-safe. */
 public final class FailureDetectorVerticle extends VerticleBase implements ClusterRegistry.Listener {
-    private static final String SUSPICIONS = "suspicions";
-
-    private final String nodeId;
     private final FailureDetector detector;
 
     /**
@@ -28,11 +25,16 @@ public final class FailureDetectorVerticle extends VerticleBase implements Clust
      *
      * @param maxWaitMillis how long {@link #awaitResponse} waits for a silent node
      * @param bus carries the pings
+     * @param reporter publishes the nodes that this node cannot connect to; must not block
      * @param evictor removes a node, given by its ID and incarnation, from the registry; must not block
      */
     public FailureDetectorVerticle(
-            String nodeId, long maxWaitMillis, CommandBus<?, ?> bus, TcpProbe probe, ObjLongConsumer<String> evictor) {
-        this.nodeId = nodeId;
+            String nodeId,
+            long maxWaitMillis,
+            CommandBus<?, ?> bus,
+            TcpProbe probe,
+            Consumer<Set<String>> reporter,
+            ObjLongConsumer<String> evictor) {
         this.detector = new FailureDetector(nodeId, maxWaitMillis, new FailureDetector.Transport() {
             @Override
             public void ping(String node, Runnable onResponse) {
@@ -40,17 +42,13 @@ public final class FailureDetectorVerticle extends VerticleBase implements Clust
             }
 
             @Override
-            public void probe(NodeInfo node, Consumer<Boolean> onResult) {
-                probe.isRefused(node.bus())
-                        .onSuccess(isRefused -> context.runOnContext(v -> onResult.accept(isRefused)));
+            public void probe(NodeInfo node, Consumer<Optional<String>> onResult) {
+                probe.probe(node.bus()).onSuccess(error -> context.runOnContext(v -> onResult.accept(error)));
             }
 
             @Override
-            public void sendSuspicion(String observer, String node, long incarnation) {
-                vertx.eventBus()
-                        .send(
-                                ClusteredVertx.address(SUSPICIONS, observer),
-                                JsonObject.of("node", node, "incarnation", incarnation));
+            public void report(Set<String> nodes) {
+                reporter.accept(nodes);
             }
 
             @Override
@@ -63,9 +61,7 @@ public final class FailureDetectorVerticle extends VerticleBase implements Clust
     @Override
     public Future<?> start() {
         scheduleTick();
-        return vertx.eventBus()
-                .consumer(ClusteredVertx.address(SUSPICIONS, nodeId), this::onSuspicion)
-                .completion();
+        return Future.succeededFuture();
     }
 
     /** Uses one-shot timers, which do not fire in a burst after a process pause. */
@@ -76,12 +72,9 @@ public final class FailureDetectorVerticle extends VerticleBase implements Clust
         });
     }
 
-    private void onSuspicion(Message<Object> message) {
-        if (message.body() instanceof JsonObject body
-                && body.getValue("node") instanceof String node
-                && body.getValue("incarnation") instanceof Number incarnation) {
-            detector.onSuspicion(node, incarnation.longValue());
-        }
+    /** See {@link FailureDetector#failures}. */
+    public Map<String, FailureDetector.Failure> failures() {
+        return detector.failures();
     }
 
     /** See {@link FailureDetector#awaitResponse}. The stage completes on the verticle's event loop and never fails. */

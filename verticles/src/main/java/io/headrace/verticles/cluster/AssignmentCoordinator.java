@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the assignment after membership changes, and balances the reported load. Every node has an instance, but only
- * the one on the live node with the lowest ID is active. Two nodes can briefly both be active; the registry's
+ * the one on the reachable node with the lowest ID is active. Two nodes can briefly both be active; the registry's
  * compare-and-set then accepts one update.
  *
  * <p>Confined to one event loop.
@@ -75,7 +75,7 @@ public final class AssignmentCoordinator implements ClusterRegistry.Listener {
 
     /** Returns the ID of the node that receives load reports, or empty if this node is not a cluster member. */
     public Optional<String> activeNode() {
-        return view.nodes().values().stream()
+        return view.reachableNodes().stream()
                 .map(NodeInfo::id)
                 .min(Comparator.naturalOrder())
                 .filter(node -> view.nodes().containsKey(nodeId));

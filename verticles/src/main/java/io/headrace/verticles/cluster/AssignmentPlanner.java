@@ -36,6 +36,7 @@ public final class AssignmentPlanner {
     private final ClusterView view;
     private final PartitionAssignment stored;
     private final Set<String> flapping;
+    private final Set<String> unreachable;
     private final Map<String, String> assigned;
     private final Map<String, String> reasons = new TreeMap<>();
 
@@ -43,6 +44,7 @@ public final class AssignmentPlanner {
         this.view = view;
         this.stored = view.assignment();
         this.flapping = findFlapping(view);
+        this.unreachable = view.unreachable();
         this.assigned = new HashMap<>(stored.nodes());
         new TypePlan(eligible(view)).assign(partitions.segments());
         new TypePlan(eligible(view)).assign(partitions.streams());
@@ -79,7 +81,7 @@ public final class AssignmentPlanner {
 
     /** Returns the nodes that can own partitions, sorted by ID. */
     static List<NodeInfo> eligible(ClusterView view) {
-        return view.nodes().values().stream()
+        return view.reachableNodes().stream()
                 .filter(node -> node.weight() > 0)
                 .sorted(Comparator.comparing(NodeInfo::id))
                 .toList();
@@ -104,13 +106,14 @@ public final class AssignmentPlanner {
         stored.members().forEach((node, member) -> {
             int failures =
                     Math.abs(nowMillis - member.failedMillis()) < FAILURE_MEMORY.toMillis() ? member.failures() : 0;
-            if (member.weight() > 0 && !view.nodes().containsKey(node)) {
+            if (member.weight() > 0 && (!view.nodes().containsKey(node) || unreachable.contains(node))) {
                 members.put(node, new Member(0, failures + 1, nowMillis, false));
             } else if (failures > 0) {
                 members.put(node, new Member(0, failures, member.failedMillis(), false));
             }
         });
-        view.nodes().forEach((id, node) -> {
+        view.reachableNodes().forEach(node -> {
+            String id = node.id();
             Member past = members.getOrDefault(id, Member.UNKNOWN);
             boolean isFlapping = flapping.contains(id) && isGrowing(node);
             members.put(id, new Member(node.weight(), past.failures(), past.failedMillis(), isFlapping));
@@ -181,10 +184,8 @@ public final class AssignmentPlanner {
                     node -> Placement.score(partition, node));
             String previous = assigned.get(partition);
             shareOf(receiver).add(partition);
-            reassign(
-                    partition,
-                    receiver.id(),
-                    previous + (view.nodes().containsKey(previous) ? " was drained or stopped" : " left the cluster"));
+            String cause = view.nodes().containsKey(previous) ? " was drained or stopped" : " left the cluster";
+            reassign(partition, receiver.id(), previous + (unreachable.contains(previous) ? " is unreachable" : cause));
         }
 
         /** Moves partitions from the fullest donor to the emptiest receiver while that reduces the imbalance. */

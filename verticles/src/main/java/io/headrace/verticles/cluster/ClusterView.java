@@ -3,8 +3,11 @@ package io.headrace.verticles.cluster;
 
 import io.headrace.verticles.host.FeatureLevel;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A possibly stale snapshot of the live nodes and partition owners in a cluster.
@@ -40,6 +43,33 @@ public record ClusterView(
                 .map(NodeInfo::featureLevel)
                 .min(Comparator.comparingInt(FeatureLevel::number))
                 .orElse(FeatureLevel.NONE);
+    }
+
+    /**
+     * Returns the cluster's verdict: the IDs of the live nodes that a majority of all nodes cannot connect to. They own no
+     * partitions. One broken link therefore affects no node, and a minority never removes the majority.
+     * Nodes of version 0.4.0 would ignore the verdict, so there is none until they are upgraded.
+     */
+    public Set<String> unreachable() {
+        Map<String, Integer> votes = new HashMap<>();
+        nodes.values().stream()
+                .flatMap(observer -> observer.unreachable().stream())
+                .filter(nodes::containsKey)
+                .forEach(node -> votes.merge(node, 1, Integer::sum));
+        votes.values().removeIf(count -> 2 * count <= nodes.size());
+        return !votes.isEmpty()
+                        && 2 * votes.size() < nodes.size()
+                        && featureLevel().supports(FeatureLevel.V0_5)
+                ? Set.copyOf(votes.keySet())
+                : Set.of();
+    }
+
+    /** Returns the live nodes except the {@link #unreachable} ones, in no particular order. */
+    public List<NodeInfo> reachableNodes() {
+        Set<String> excluded = unreachable();
+        return nodes.values().stream()
+                .filter(node -> !excluded.contains(node.id()))
+                .toList();
     }
 
     /** Returns whether both views have the same inputs for {@link AssignmentPlanner#targets}. */

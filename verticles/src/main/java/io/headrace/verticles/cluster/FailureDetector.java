@@ -1,50 +1,83 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.cluster;
 
+import io.headrace.codecs.node.Endpoint;
+import io.headrace.platform.ConnectErrorMessages;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Detects failed nodes before their sessions expire.
+ * Finds the nodes that this node cannot connect to, and publishes them in its registration. All nodes derive the same
+ * {@linkplain ClusterView#unreachable verdict} from these reports, and evict an unreachable node that still owns partitions.
  *
- * <p>The nodes form a ring in the order of their IDs, and each node is pinged by the {@value #OBSERVERS} nodes before it,
- * its observers. After a missed ping, an observer connects to the node's event bus port. A refused connection means
- * that the process is gone, as in Ceph's {@code osd_fast_fail_on_connection_refused}. A firewall can also refuse
- * connections, so an eviction requires two observers that have reached this incarnation of the node, and happens at
- * most once per minute for each node. A node that is merely silent is never evicted.
+ * <p>Only a connection attempt counts, because the kernel accepts connections for an overloaded or paused process. A
+ * missed ping merely triggers one. A node is reported once attempts have failed for two seconds, or at once if it refuses
+ * a connection, as in Ceph's {@code osd_fast_fail_on_connection_refused}. The report stays until an attempt succeeds, so a
+ * node that rejoins receives no partitions before it has been reached.
  *
  * <p>Confined to one event loop. Time is counted in ticks, so a pause of this process does not count against its peers.
  */
 public final class FailureDetector implements ClusterRegistry.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
+
     /** The interval at which {@link #tick} must be called. */
     public static final long TICK_MILLIS = 250;
 
-    static final int OBSERVERS = 3;
-    static final long EVICTION_INTERVAL_TICKS = 60_000 / TICK_MILLIS;
+    /** The timeout for {@link Transport#probe}. It allows for one retransmission of the connection request. */
+    public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-    /** How long another observer's suspicion remains valid. Observers repeat it after each refused connection. */
-    static final long SUSPICION_TICKS = 4;
+    static final long FAILING_TICKS = CONNECT_TIMEOUT_MILLIS / TICK_MILLIS;
 
-    /** The ping interval for a node that keeps its session although it is unreachable. */
-    private static final long UNREACHABLE_PING_TICKS = 8;
+    /** Larger clusters ping their nodes in rotation. */
+    static final int MAX_PINGS_PER_TICK = 5;
+
+    /** A firewall can block new connections while pings continue on an old one. */
+    static final long PINGS_PER_PROBE = 8;
+
+    /** How long a node is reported after it has left the cluster. */
+    static final long RETENTION_TICKS = 120_000 / TICK_MILLIS;
 
     /** Communicates with other nodes. Callbacks must run on the detector's event loop, after the call has returned. */
     public interface Transport {
         /** Pings a node. The callback runs only if the node responds. */
         void ping(String node, Runnable onResponse);
 
-        /** Connects to a node's event bus port. The callback always runs, with whether the connection was refused. */
-        void probe(NodeInfo node, Consumer<Boolean> onResult);
+        /** Connects to a node's event bus port. The callback always runs, with the error or empty. */
+        void probe(NodeInfo node, Consumer<Optional<String>> onResult);
 
-        /** Calls {@link FailureDetector#onSuspicion} on another observer. The message may be lost. */
-        void sendSuspicion(String observer, String node, long incarnation);
+        /** Attempts to set {@link NodeInfo#unreachable} in this node's registration. */
+        void report(Set<String> nodes);
 
         /** Attempts to remove one incarnation of a node from the registry. */
         void evict(String node, long incarnation);
+    }
+
+    /**
+     * The reason why a node is reported.
+     *
+     * @param error the latest connection error
+     */
+    public record Failure(Endpoint address, String error) {
+        /** Returns whether the node's machine responds, although its process does not. */
+        public boolean isRefusal() {
+            return error.equals(ConnectErrorMessages.REFUSED);
+        }
+
+        @Override
+        public String toString() {
+            return address + ": " + error;
+        }
     }
 
     /** One incarnation of another node. */
@@ -53,16 +86,16 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         final long incarnation;
         final List<Runnable> waiters = new ArrayList<>();
 
-        boolean hasResponded;
         boolean isAwaitingResponse;
         long silentTicks;
         boolean isProbing;
 
-        /** Whether the latest connection since the last response was refused. */
-        boolean isRefusing;
+        /** Null unless the latest connection attempt has failed. */
+        @Nullable
+        Failure failure;
 
-        /** The remaining validity of another observer's suspicion. */
-        long suspicionTicks;
+        /** The time since the start of the first attempt after the last successful one. */
+        long failingTicks;
 
         Peer(NodeInfo node, long incarnation) {
             this.node = node;
@@ -76,16 +109,15 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         }
     }
 
+    private record Outage(Failure failure, long firstTick, long lastTick) {}
+
     private final String nodeId;
     private final long maxWaitTicks;
     private final Transport transport;
-    private final Map<String, Peer> peers = new HashMap<>();
-
-    /** The tick until which each recently evicted node is exempt from eviction. */
-    private final Map<String, Long> exemptions = new HashMap<>();
-
+    private final Map<String, Peer> peers = new TreeMap<>();
+    private final Map<String, Outage> outages = new HashMap<>();
+    private volatile Map<String, Failure> failures = Map.of();
     private ClusterView view = ClusterView.EMPTY;
-    private List<String> ring = List.of();
     private long ticks;
 
     /**
@@ -99,27 +131,42 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         this.transport = transport;
     }
 
+    /** Returns the nodes that this node reports, by ID, including those that have left recently. Thread-safe. */
+    public Map<String, Failure> failures() {
+        return failures;
+    }
+
     @Override
     public void onViewChanged(ClusterView newView) {
+        ClusterView previous = view;
         // Other nodes cannot respond to an unregistered node.
         view = newView.nodes().containsKey(nodeId) ? newView : ClusterView.EMPTY;
-        ring = view.nodes().keySet().stream().sorted().toList();
         List<Peer> departed = peers.values().stream()
                 .filter(peer -> !view.nodes().containsKey(peer.node.id())
                         || view.incarnationOf(peer.node.id()) != peer.incarnation)
                 .toList();
-        for (Peer peer : departed) {
-            peers.remove(peer.node.id());
-            if (peer.isRefusing || peer.suspicionTicks > 0) {
-                exemptions.putIfAbsent(peer.node.id(), ticks + EVICTION_INTERVAL_TICKS);
-            }
-        }
+        departed.forEach(peer -> peers.remove(peer.node.id()));
+        Set<String> reportedBefore = reportedIn(previous);
+        Set<String> reported = reportedIn(view);
         view.nodes().forEach((id, node) -> {
             if (!id.equals(nodeId)) {
-                peers.computeIfAbsent(id, added -> new Peer(node, view.incarnationOf(id)));
+                boolean isNew = !peers.containsKey(id);
+                Peer peer = peers.computeIfAbsent(id, added -> new Peer(node, view.incarnationOf(id)));
+                if (isNew || (reported.contains(id) && !reportedBefore.contains(id))) {
+                    probe(peer);
+                }
             }
         });
         departed.forEach(Peer::releaseWaiters);
+        if (!view.unreachable().equals(previous.unreachable())) {
+            evictUnreachableOwners();
+        }
+    }
+
+    private static Set<String> reportedIn(ClusterView view) {
+        return view.nodes().values().stream()
+                .flatMap(node -> node.unreachable().stream())
+                .collect(Collectors.toSet());
     }
 
     @Override
@@ -144,91 +191,119 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         }
     }
 
-    /** Sends the periodic pings and checks the nodes that have not responded. */
+    /** Sends the periodic pings and probes, and repeats the registry updates that have not taken effect. */
     public void tick() {
-        ticks++;
-        exemptions.values().removeIf(until -> until <= ticks);
-        List<String> observed = neighbours(nodeId, 1);
+        long turn = ++ticks;
+        int interval = (peers.size() + MAX_PINGS_PER_TICK - 1) / MAX_PINGS_PER_TICK;
         for (Peer peer : List.copyOf(peers.values())) {
-            peer.suspicionTicks = Math.max(0, peer.suspicionTicks - 1);
-            boolean isObserved = observed.contains(peer.node.id());
-            if (peer.isAwaitingResponse) {
-                onMissedPing(peer, isObserved);
-            } else if (isObserved) {
+            turn++;
+            peer.failingTicks += peer.isProbing || peer.failure != null ? 1 : 0;
+            recordOutage(peer);
+            if (peer.isAwaitingResponse && ++peer.silentTicks >= maxWaitTicks) {
+                peer.releaseWaiters();
+            }
+            boolean isSuspect = peer.isAwaitingResponse || peer.failure != null;
+            // A node that keeps its session although it is unreachable can stay so for a long time.
+            boolean isUrgent = isSuspect && Math.max(peer.silentTicks, peer.failingTicks) < maxWaitTicks;
+            boolean isProbeDue = isUrgent || turn % (interval * PINGS_PER_PROBE) == 0;
+            if (isProbeDue || (!isSuspect && turn % interval == 0)) {
                 ping(peer);
             }
-        }
-    }
-
-    private void onMissedPing(Peer peer, boolean isObserved) {
-        if (++peer.silentTicks >= maxWaitTicks) {
-            peer.releaseWaiters();
-            if (peer.silentTicks % UNREACHABLE_PING_TICKS != 0) {
-                return;
+            if (isProbeDue) {
+                probe(peer);
             }
         }
-        ping(peer);
-        if (isObserved && mayEvict(peer) && !peer.isProbing) {
-            peer.isProbing = true;
-            transport.probe(peer.node, isRefused -> onProbed(peer, isRefused));
-        }
+        outages.values().removeIf(outage -> ticks - outage.lastTick > RETENTION_TICKS);
+        publish();
+        evictUnreachableOwners();
     }
 
     private void ping(Peer peer) {
         peer.isAwaitingResponse = true;
         transport.ping(peer.node.id(), () -> {
-            peer.hasResponded = true;
             peer.isAwaitingResponse = false;
-            peer.isRefusing = false;
             peer.silentTicks = 0;
             peer.releaseWaiters();
         });
     }
 
-    private void onProbed(Peer peer, boolean isRefused) {
+    private void probe(Peer peer) {
+        if (!peer.isProbing && peer.node.bus().port() != 0) {
+            peer.isProbing = true;
+            transport.probe(peer.node, error -> onProbed(peer, error));
+        }
+    }
+
+    private void onProbed(Peer peer, Optional<String> error) {
         peer.isProbing = false;
-        peer.isRefusing = isRefused && peer.silentTicks > 0;
-        if (peer.isRefusing && mayEvict(peer)) {
-            for (String observer : neighbours(peer.node.id(), -1)) {
-                if (!observer.equals(nodeId)) {
-                    transport.sendSuspicion(observer, peer.node.id(), peer.incarnation);
-                }
+        if (peers.get(peer.node.id()) != peer) {
+            return;
+        }
+        peer.failure = error.map(text -> new Failure(peer.node.bus(), text)).orElse(null);
+        if (error.isEmpty()) {
+            peer.failingTicks = 0;
+            Outage ended = outages.remove(peer.node.id());
+            if (ended != null) {
+                LOG.info(
+                        "Node {} accepts connections again after {} s",
+                        peer.node.id(),
+                        (ticks - ended.firstTick) * TICK_MILLIS / 1_000);
             }
-            evictIfConfirmed(peer);
         }
+        recordOutage(peer);
+        publish();
     }
 
-    /** Records that a node has refused a connection from another observer. */
-    public void onSuspicion(String node, long incarnation) {
-        Peer peer = peers.get(node);
-        if (peer != null && peer.incarnation == incarnation) {
-            peer.suspicionTicks = SUSPICION_TICKS;
-            evictIfConfirmed(peer);
+    private void recordOutage(Peer peer) {
+        String id = peer.node.id();
+        Failure failure = peer.failure;
+        if (failure == null || (peer.failingTicks < FAILING_TICKS && !(failure.isRefusal() && isInService(id)))) {
+            return;
         }
-    }
-
-    private void evictIfConfirmed(Peer peer) {
-        if (peer.isRefusing && peer.suspicionTicks > 0 && mayEvict(peer)) {
-            transport.evict(peer.node.id(), peer.incarnation);
+        Outage known = outages.get(id);
+        outages.put(id, new Outage(failure, known == null ? ticks - peer.failingTicks : known.firstTick, ticks));
+        if (known == null) {
+            LOG.warn(
+                    "Cannot connect to node {} at {}; check its machine, the network and its advertised-bus",
+                    id,
+                    failure);
         }
     }
 
     /** Excludes drained nodes, because a node that shuts down closes its ports before its session. */
-    private boolean mayEvict(Peer peer) {
-        String id = peer.node.id();
+    private boolean isInService(String id) {
         NodeInfo current = view.nodes().get(id);
-        return current != null
-                && peers.get(id) == peer
-                && peer.hasResponded
-                && !exemptions.containsKey(id)
-                && (current.weight() > 0 || view.owners().containsValue(id));
+        return current != null && (current.weight() > 0 || view.owners().containsValue(id));
     }
 
-    /** Returns the nodes that a node observes (direction 1) or is observed by (direction -1). */
-    private List<String> neighbours(String node, int direction) {
-        int index = ring.indexOf(node);
-        return IntStream.rangeClosed(1, Math.min(OBSERVERS, ring.size() - 1))
-                .mapToObj(distance -> ring.get(Math.floorMod(index + direction * distance, ring.size())))
-                .toList();
+    private void publish() {
+        failures = outages.entrySet().stream()
+                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, outage -> outage.getValue().failure));
+        NodeInfo self = view.nodes().get(nodeId);
+        if (self != null) {
+            Set<String> reported = new HashSet<>(failures.keySet());
+            if (isCutOff()) {
+                reported.retainAll(self.unreachable());
+            }
+            if (!reported.equals(self.unreachable())) {
+                transport.report(reported);
+            }
+        }
+    }
+
+    /** Such a node adds no reports. Otherwise a fault that all nodes share would evict the node that they notice first. */
+    private boolean isCutOff() {
+        long failing = peers.values().stream()
+                .filter(peer -> peer.failure != null || peer.failingTicks >= FAILING_TICKS / 2)
+                .count();
+        return 2 * failing >= view.nodes().size();
+    }
+
+    private void evictUnreachableOwners() {
+        for (String node : view.unreachable()) {
+            if (!node.equals(nodeId) && view.owners().containsValue(node)) {
+                transport.evict(node, view.incarnationOf(node));
+            }
+        }
     }
 }

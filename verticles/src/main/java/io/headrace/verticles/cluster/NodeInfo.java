@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
  * @param weight the node's relative share of partitions, at least 1; 0 while the node is drained of all partitions
  * @param rejected the partitions that the node cannot open or serve, to be assigned to other nodes
  * @param faults the {@linkplain NodeFault#label labels} of the resources that the node cannot use
+ * @param unreachable the IDs of the nodes that this node cannot connect to
  * @param hazelcast the advertised Hazelcast endpoint, or empty if the node does not use Hazelcast
  * @param featureLevel the highest level that the node understands
  * @param internal the endpoints that other nodes use instead of advertised ones, keyed by the advertised endpoint
@@ -38,6 +39,7 @@ public record NodeInfo(
         int weight,
         Set<String> rejected,
         Set<String> faults,
+        Set<String> unreachable,
         Optional<Endpoint> hazelcast,
         FeatureLevel featureLevel,
         Map<Endpoint, Endpoint> internal) {
@@ -56,6 +58,7 @@ public record NodeInfo(
         }
         rejected = Set.copyOf(rejected);
         faults = Set.copyOf(faults);
+        unreachable = Set.copyOf(unreachable);
         internal = Map.copyOf(internal);
     }
 
@@ -70,6 +73,7 @@ public record NodeInfo(
                 weight,
                 Set.of(),
                 Set.of(),
+                Set.of(),
                 Optional.empty(),
                 FeatureLevel.LATEST,
                 Map.of());
@@ -78,31 +82,92 @@ public record NodeInfo(
     /** Returns a copy with the given weight. */
     public NodeInfo withWeight(int newWeight) {
         return new NodeInfo(
-                id, store, controller, http, bus, newWeight, rejected, faults, hazelcast, featureLevel, internal);
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                newWeight,
+                rejected,
+                faults,
+                unreachable,
+                hazelcast,
+                featureLevel,
+                internal);
     }
 
     /** Returns a copy that rejects exactly the given partitions. */
     public NodeInfo withRejected(Set<String> partitions) {
         return new NodeInfo(
-                id, store, controller, http, bus, weight, partitions, faults, hazelcast, featureLevel, internal);
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                weight,
+                partitions,
+                faults,
+                unreachable,
+                hazelcast,
+                featureLevel,
+                internal);
     }
 
     /** Returns a copy with exactly the given faults. */
     public NodeInfo withFaults(Set<String> labels) {
         return new NodeInfo(
-                id, store, controller, http, bus, weight, rejected, labels, hazelcast, featureLevel, internal);
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                weight,
+                rejected,
+                labels,
+                unreachable,
+                hazelcast,
+                featureLevel,
+                internal);
+    }
+
+    /** Returns a copy that reports exactly the given nodes as unreachable. */
+    public NodeInfo withUnreachable(Set<String> nodes) {
+        return new NodeInfo(
+                id, store, controller, http, bus, weight, rejected, faults, nodes, hazelcast, featureLevel, internal);
     }
 
     /** Returns a copy with the given Hazelcast endpoint. */
     public NodeInfo withHazelcast(Optional<Endpoint> endpoint) {
         return new NodeInfo(
-                id, store, controller, http, bus, weight, rejected, faults, endpoint, featureLevel, internal);
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                weight,
+                rejected,
+                faults,
+                unreachable,
+                endpoint,
+                featureLevel,
+                internal);
     }
 
     /** Returns a copy with the given internal endpoints. */
     public NodeInfo withInternal(Map<Endpoint, Endpoint> endpoints) {
         return new NodeInfo(
-                id, store, controller, http, bus, weight, rejected, faults, hazelcast, featureLevel, endpoints);
+                id,
+                store,
+                controller,
+                http,
+                bus,
+                weight,
+                rejected,
+                faults,
+                unreachable,
+                hazelcast,
+                featureLevel,
+                endpoints);
     }
 
     /** Returns the address at which other nodes reach one of this node's advertised endpoints. */
@@ -125,6 +190,9 @@ public record NodeInfo(
         hazelcast.ifPresent(endpoint -> json.put("hazelcast", endpoint.toString()));
         if (!faults.isEmpty()) {
             json.put("faults", new JsonArray(faults.stream().sorted().toList()));
+        }
+        if (!unreachable.isEmpty()) {
+            json.put("unreachable", new JsonArray(unreachable.stream().sorted().toList()));
         }
         if (!internal.isEmpty()) {
             Map<String, Object> endpoints = new TreeMap<>();
@@ -156,9 +224,8 @@ public record NodeInfo(
                     Endpoint.parse(json.getString("bus")),
                     json.getInteger("weight"),
                     rejected,
-                    json.getJsonArray("faults", new JsonArray()).stream()
-                            .map(String.class::cast)
-                            .collect(Collectors.toSet()),
+                    optionalSet(json, "faults"),
+                    optionalSet(json, "unreachable"),
                     Optional.ofNullable(json.getString("hazelcast")).map(Endpoint::parse),
                     new FeatureLevel(json.getInteger("level", FeatureLevel.NONE.number())),
                     json.getJsonObject("internal", new JsonObject()).stream()
@@ -168,5 +235,11 @@ public record NodeInfo(
         } catch (ClassCastException | NullPointerException e) {
             throw new IllegalArgumentException("invalid node registration: " + json.encode(), e);
         }
+    }
+
+    private static Set<String> optionalSet(JsonObject json, String field) {
+        return json.getJsonArray(field, new JsonArray()).stream()
+                .map(String.class::cast)
+                .collect(Collectors.toSet());
     }
 }

@@ -18,11 +18,14 @@ import org.slf4j.LoggerFactory;
  * alive, and a failover if the owner's session has expired. If a partition's state cannot be stored, the next owner
  * could not read it either, so the partition keeps serving on this node unless the node is shutting down.
  *
- * <p>A partition that cannot be opened because of a local disk failure is rejected, which reassigns it to another node.
+ * <p>A partition that cannot be opened because of a local disk failure or a corrupt checkpoint is rejected, which reassigns it to another node.
  * This node retries it only after a restart, or after no other node has been able to open it for several minutes.
  *
  * <p>A node with a {@link NodeFault} rejects the partitions that it does not have. Once the {@link EvacuationPolicy} finds
  * that the fault is not shared, it rejects the others too, and drops them without a checkpoint, which it could not store.
+ *
+ * <p>When the session is lost, the partitions are suspended: they keep their state, but serve no client. Those that this node
+ * claims again in its next session resume without a recovery.
  *
  * <p>Confined to one event loop; calls and callbacks are dispatched to that loop.
  */
@@ -61,6 +64,12 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
 
         /** Like {@link #close}, but does not wait. In-flight operations are lost, as in a crash. */
         void abandon(String partition, String reason, Runnable closed);
+
+        /** Stops serving clients. If the partition cannot keep its state, it must be reported as fenced, and not reopened. */
+        void suspend(String partition);
+
+        /** Serves a suspended partition again, once its log has confirmed that there was no other owner in between. */
+        void resume(String partition);
 
         /** Schedules a task on the manager's event loop. */
         void schedule(long millis, Runnable task);
@@ -111,6 +120,9 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     /** Released partitions without a new owner. They count as moves, so that a slow receiver leaves few unavailable. */
     private final Set<String> unclaimed = new HashSet<>();
 
+    /** The partitions that are still open from a lost session. */
+    private final Set<String> suspended = new HashSet<>();
+
     private ClusterView view = ClusterView.EMPTY;
     private Map<String, String> targets = Map.of();
     private NodeCondition lastCondition = new NodeCondition(Set.of(), Set.of(), Set.of());
@@ -149,26 +161,34 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
         });
     }
 
-    /**
-     * Abandons all partitions immediately. They may already have new owners that can serve the waiting clients. A
-     * partition is reopened only after a new claim.
-     */
+    /** Suspends all partitions immediately. They may already have new owners that can serve the waiting clients. */
     @Override
     public void onSessionLost() {
         loop.execute(() -> {
-            LOG.warn("ZooKeeper session lost; releasing all {} partitions on this node", owned.size());
             view = ClusterView.EMPTY;
-            Map.copyOf(owned).forEach((partition, ownership) -> {
-                if (ownership.isOpen()) {
+            new TreeMap<>(owned).forEach((partition, ownership) -> {
+                if (ownership.state == State.OPEN && !shuttingDown) {
+                    owned.remove(partition);
+                    suspended.add(partition);
+                    lifecycle.suspend(partition);
+                } else if (ownership.isOpen()) {
                     abandon(partition, ownership, "this node has lost its ZooKeeper session");
                 }
             });
+            LOG.warn("ZooKeeper session lost; {} partitions are suspended", suspended.size());
         });
+    }
+
+    private void dropIfSuspended(String partition) {
+        if (suspended.remove(partition)) {
+            lifecycle.abandon(partition, "this node has lost its ZooKeeper session", () -> {});
+        }
     }
 
     /** Reports that another owner has fenced a partition. May be called from any thread. */
     public void onFenced(String partition) {
         loop.execute(() -> {
+            dropIfSuspended(partition);
             Ownership ownership = owned.get(partition);
             if (ownership != null && ownership.isOpen()) {
                 LOG.warn("Partition {} was fenced by another owner", partition);
@@ -184,8 +204,7 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             condition.blocked().forEach(partition -> {
                 if (rejected.put(partition, CHECKS_BEFORE_RETRY) == null) {
                     LOG.warn(
-                            "Cannot open partition {} because of a local disk failure; reassigning it"
-                                    + " to another node",
+                            "Cannot open partition {} with the files that this node has; reassigning it to another node",
                             partition);
                 }
             });
@@ -268,6 +287,11 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
     }
 
     private void reconcile(String partition, @Nullable String target) {
+        if (shuttingDown
+                || !nodeId.equals(target)
+                || !nodeId.equals(view.owners().getOrDefault(partition, nodeId))) {
+            dropIfSuspended(partition);
+        }
         Ownership ownership = owned.get(partition);
         if (ownership == null) {
             if (!shuttingDown && nodeId.equals(target) && !view.owners().containsKey(partition)) {
@@ -323,7 +347,11 @@ public final class PartitionOwnershipManager implements ClusterRegistry.Listener
             release(partition, ownership, () -> {});
         } else {
             ownership.state = State.OPEN;
-            lifecycle.open(partition);
+            if (suspended.remove(partition)) {
+                lifecycle.resume(partition);
+            } else {
+                lifecycle.open(partition);
+            }
             reconcile();
         }
     }

@@ -79,7 +79,12 @@ public final class HostedPartition<C, R> {
     private volatile State state = State.OPENING;
     private volatile Sample sample = Sample.NONE;
     private volatile @Nullable Throwable failure;
-    private volatile boolean diskFailed;
+    private volatile boolean mayOpenElsewhere;
+    private volatile boolean isSuspended;
+
+    /** False from a suspension until the resumption begins. Reopening the partition could then fence its new owner. */
+    private boolean isClaimed = true;
+
     private volatile long openedNanos = System.nanoTime();
     private volatile long unavailableSinceNanos = System.nanoTime();
     private volatile Usage usage = new Usage(0, 0);
@@ -132,11 +137,11 @@ public final class HostedPartition<C, R> {
     }
 
     /**
-     * Returns whether the last attempt to open the partition failed because of the local disk, in which case another
-     * node may succeed. Thread-safe.
+     * Returns whether the last attempt to open the partition failed in a way that another node may avoid: because
+     * of the local disk, or of a corrupt checkpoint of which that node may have a copy. Thread-safe.
      */
-    public boolean hasLocalDiskFailure() {
-        return diskFailed && state == State.OPENING;
+    public boolean mayOpenElsewhere() {
+        return mayOpenElsewhere && state == State.OPENING;
     }
 
     /** Returns the duration of the current attempt to open the partition, or zero if it is not opening. Thread-safe. */
@@ -160,7 +165,12 @@ public final class HostedPartition<C, R> {
     /** Returns whether this process executes commands for the partition, immediately or after recovery. Thread-safe. */
     public boolean isActive() {
         State current = state;
-        return current == State.OPENING || current == State.SERVING;
+        return current == State.OPENING || (current == State.SERVING && !isSuspended);
+    }
+
+    /** Returns whether the partition has its state, but must not serve clients until its ownership is confirmed. Thread-safe. */
+    public boolean isSuspended() {
+        return isSuspended && state == State.SERVING;
     }
 
     /**
@@ -246,6 +256,23 @@ public final class HostedPartition<C, R> {
             drained.accept(true);
         } else {
             current.drain(mayStayOpen, drained);
+        }
+    }
+
+    void suspend() {
+        isSuspended = true;
+        isClaimed = false;
+        if (state == State.OPENING) {
+            String reason = "partition " + name + " lost its claim while it was opening";
+            abandon(reason);
+            onFenced.accept(name, new LogException(LogException.Kind.FENCED, reason));
+        }
+    }
+
+    void resume() {
+        isClaimed = true;
+        if (partition != null) {
+            partition.confirmOwnership(() -> isSuspended = !isClaimed);
         }
     }
 
@@ -343,22 +370,23 @@ public final class HostedPartition<C, R> {
             if (state == State.CLOSED) {
                 return;
             }
-            if (cause instanceof LogException failure && failure.kind() == LogException.Kind.FENCED) {
+            if (!isClaimed || (cause instanceof LogException failure && failure.kind() == LogException.Kind.FENCED)) {
                 state = State.FENCED;
                 waiting.drain((command, replyTo) ->
                         replyTo.notExecuted("partition " + name + " was fenced by another owner"));
                 onFenced.accept(name, cause);
             } else {
                 failure = cause;
+                isSuspended = false;
                 if (state == State.SERVING && System.nanoTime() - openedNanos - recoveryNanos >= stableNanos) {
                     backoff.reset();
                 }
                 if (state == State.SERVING) {
                     unavailableSinceNanos = System.nanoTime();
                 }
-                diskFailed = state == State.OPENING
+                mayOpenElsewhere = state == State.OPENING
                         && cause instanceof LogException failure
-                        && failure.kind() == LogException.Kind.LOCAL;
+                        && (failure.kind() == LogException.Kind.LOCAL || failure.kind() == LogException.Kind.CORRUPT);
                 state = State.OPENING;
                 scheduleReopen();
             }

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /** Hosts local partitions and distributes them across event loops. Thread-safe. */
@@ -121,6 +122,23 @@ public final class PartitionHost {
             abandoned.complete();
         });
         return abandoned.future();
+    }
+
+    /** Stops routing commands to a partition. If it is not serving, or fails before {@link #resume}, it is reported as fenced. */
+    public void suspend(String name) {
+        runOn(name, HostedPartition::suspend);
+    }
+
+    /** Routes commands to a suspended partition again, once its log has confirmed its ownership. */
+    public void resume(String name) {
+        runOn(name, HostedPartition::resume);
+    }
+
+    private void runOn(String name, Consumer<HostedPartition<?, ?>> action) {
+        Assignment assignment = hosted.get(name);
+        if (assignment != null) {
+            assignment.loop.loop.execute(() -> action.accept(assignment.partition));
+        }
     }
 
     /** Polls {@link io.headrace.engine.partition.Partition#flush} on all partitions. The result is true if all are done. */

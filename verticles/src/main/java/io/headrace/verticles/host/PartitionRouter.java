@@ -129,6 +129,12 @@ public final class PartitionRouter<C, R> {
         return partition != null && partition.isActive() ? partition : null;
     }
 
+    /** Returns partition {@code index} if this process has its state, even if it is suspended. Otherwise returns null. */
+    public @Nullable HostedPartition<C, R> getOpen(int index) {
+        HostedPartition<C, R> partition = local.get(index);
+        return partition != null && (partition.isActive() || partition.isSuspended()) ? partition : null;
+    }
+
     /**
      * Sets the transport for remote partitions. Without a transport, commands for remote partitions are reported as
      * lost.

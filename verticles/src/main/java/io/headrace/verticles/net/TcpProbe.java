@@ -35,11 +35,6 @@ public final class TcpProbe {
                 .otherwise(cause -> Optional.of(describe(cause)));
     }
 
-    /** Attempts to connect. The future never fails; its result is whether the host refused the connection. */
-    public Future<Boolean> isRefused(Endpoint endpoint) {
-        return probe(endpoint).map(failure -> failure.equals(Optional.of(ConnectErrorMessages.REFUSED)));
-    }
-
     private String describe(Throwable cause) {
         return cause instanceof ConnectTimeoutException
                 ? ConnectErrorMessages.timedOut(timeoutMillis)

@@ -61,12 +61,23 @@ final class CommandBatcher {
     BitSet pollMovedPartitions() {
         BitSet moved = new BitSet();
         for (int partition = used.nextSetBit(0); partition >= 0; partition = used.nextSetBit(partition + 1)) {
-            if (partitions.getLocal(partition) == null) {
+            if (partitions.getOpen(partition) == null) {
                 moved.set(partition);
             }
         }
         used.andNot(moved);
         return moved;
+    }
+
+    /** Returns whether this connection has used a partition that is now suspended. */
+    boolean usesSuspendedPartition() {
+        for (int partition = used.nextSetBit(0); partition >= 0; partition = used.nextSetBit(partition + 1)) {
+            HostedPartition<SegmentCommand, SegmentReply> open = partitions.getOpen(partition);
+            if (open != null && open.isSuspended()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Submits the collected batches to their partitions. */
@@ -84,7 +95,7 @@ final class CommandBatcher {
     void disconnect(long connection) {
         flush();
         used.stream().forEach(partition -> {
-            HostedPartition<SegmentCommand, SegmentReply> owner = partitions.getLocal(partition);
+            HostedPartition<SegmentCommand, SegmentReply> owner = partitions.getOpen(partition);
             if (owner != null) {
                 owner.submit(new SegmentCommand.Disconnected(connection), IGNORE_REPLY);
             }

@@ -421,6 +421,9 @@ final class WireConnection {
                     + TimeUnit.NANOSECONDS.toMillis(outbox.nanosWithoutProgress(now)) + " ms while " + flow.owner()
                     + " is low on buffer memory");
             Sockets.abort(socket);
+        } else if (batcher.usesSuspendedPartition()) {
+            // Its waiting requests would not complete while another node may be serving the partition.
+            close("this node has lost its ZooKeeper session");
         } else {
             deliverDeferredReplies();
             flow.resumeIfPossible();

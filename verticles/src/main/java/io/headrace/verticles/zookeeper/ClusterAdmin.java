@@ -54,10 +54,16 @@ public final class ClusterAdmin implements AutoCloseable {
 
     private final String servers;
     private final ZooKeeper client;
+    private final boolean ownsClient;
 
-    private ClusterAdmin(String servers, ZooKeeper client) {
+    private ClusterAdmin(String servers, ZooKeeper client, boolean ownsClient) {
         this.servers = servers;
         this.client = client;
+        this.ownsClient = ownsClient;
+    }
+
+    static ClusterAdmin sharing(String servers, ZooKeeper client) {
+        return new ClusterAdmin(servers, client, false);
     }
 
     /**
@@ -79,7 +85,7 @@ public final class ClusterAdmin implements AutoCloseable {
                             + " ms: check that it is running and that the address is correct; " + tlsHint(),
                     null);
         }
-        return new ClusterAdmin(servers, client.get());
+        return new ClusterAdmin(servers, client.get(), true);
     }
 
     /** Returns a troubleshooting hint, because a TLS mismatch closes the connection without an error message. */
@@ -476,7 +482,9 @@ public final class ClusterAdmin implements AutoCloseable {
     @Override
     public void close() {
         try {
-            client.close();
+            if (ownsClient) {
+                client.close();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

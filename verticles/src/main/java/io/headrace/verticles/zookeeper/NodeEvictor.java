@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the ephemeral znodes of another node's session in one transaction, as the session's expiry would. The
+ * Deletes the ephemeral znodes of another session in one transaction, as the session's expiry would. The
  * transaction is conditional on the version of the {@link SessionMarker}, so it never deletes a successor's znodes.
  * Stateless; its callbacks run on the ZooKeeper client's thread.
  */
@@ -25,19 +25,19 @@ final class NodeEvictor {
     }
 
     /** Makes one attempt to evict a node. */
-    void evict(String node, long sessionId) {
+    void evict(String node, long sessionId, Runnable onEvicted) {
         client.exists(
                 RegistryPaths.session(sessionId),
                 false,
                 (rc, path, context, marker) -> {
                     if (succeeded(node, rc)) {
-                        listZnodes(node, sessionId, Op.delete(path, marker.getVersion()));
+                        listZnodes(node, sessionId, Op.delete(path, marker.getVersion()), onEvicted);
                     }
                 },
                 null);
     }
 
-    private void listZnodes(String node, long sessionId, Op deleteMarker) {
+    private void listZnodes(String node, long sessionId, Op deleteMarker, Runnable onEvicted) {
         client.getChildren(
                 RegistryPaths.OWNERS,
                 false,
@@ -46,13 +46,13 @@ final class NodeEvictor {
                         List<String> paths =
                                 new ArrayList<>(List.of(RegistryPaths.node(node), RegistryPaths.report(node)));
                         partitions.forEach(partition -> paths.add(RegistryPaths.owner(partition)));
-                        deleteOwned(node, sessionId, deleteMarker, paths);
+                        deleteOwned(node, sessionId, deleteMarker, paths, onEvicted);
                     }
                 },
                 null);
     }
 
-    private void deleteOwned(String node, long sessionId, Op deleteMarker, List<String> paths) {
+    private void deleteOwned(String node, long sessionId, Op deleteMarker, List<String> paths, Runnable onEvicted) {
         client.multi(
                 paths.stream().map(Op::getData).toList(),
                 (rc, path, context, results) -> {
@@ -67,17 +67,17 @@ final class NodeEvictor {
                             deletions.add(Op.delete(paths.get(i), -1));
                         }
                     }
-                    commit(node, deletions);
+                    commit(node, deletions, onEvicted);
                 },
                 null);
     }
 
-    private void commit(String node, List<Op> deletions) {
+    private void commit(String node, List<Op> deletions, Runnable onEvicted) {
         client.multi(
                 deletions,
                 (rc, path, context, results) -> {
                     if (succeeded(node, rc)) {
-                        LOG.warn("Evicted node {} because its event bus port refuses connections", node);
+                        onEvicted.run();
                     }
                 },
                 null);

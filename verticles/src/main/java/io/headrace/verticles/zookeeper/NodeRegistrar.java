@@ -4,8 +4,8 @@ package io.headrace.verticles.zookeeper;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.NodeReport;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs;
@@ -112,34 +112,23 @@ final class NodeRegistrar {
                 null);
     }
 
-    /**
-     * Publishes the partitions that this node rejects. Failures are ignored, because the caller repeats the call
-     * periodically.
-     */
-    void reject(Set<String> partitions, Set<String> faults) {
+    /** Changes the published registration. Failures are ignored, because the caller repeats the call periodically. */
+    void amend(UnaryOperator<NodeInfo> change) {
         NodeInfo localNode = registry.localNode();
         if (localNode != null
                 && !session.isClosed()
-                && (isIncomplete
-                        || !localNode.rejected().equals(partitions)
-                        || !localNode.faults().equals(faults))) {
-            view.read(RegistryPaths.node(localNode.id()), stat -> reject(partitions, faults, stat), code -> {});
+                && (isIncomplete || !change.apply(localNode).equals(localNode))) {
+            view.read(RegistryPaths.node(localNode.id()), stat -> amend(change, stat), code -> {});
         }
     }
 
     /** Writes only if the znode version is unchanged, because an operator may be changing the weight concurrently. */
-    private void reject(Set<String> partitions, Set<String> faults, Stat stat) {
+    private void amend(UnaryOperator<NodeInfo> change, Stat stat) {
         NodeInfo localNode = registry.localNode();
         if (localNode != null && session.owns(stat)) {
-            byte[] data = localNode
-                    .withRejected(partitions)
-                    .withFaults(faults)
-                    .toJson()
-                    .toBuffer()
-                    .getBytes();
             client.setData(
                     RegistryPaths.node(localNode.id()),
-                    data,
+                    change.apply(localNode).toJson().toBuffer().getBytes(),
                     stat.getVersion(),
                     (rc, path, context, newStat) -> {},
                     null);
@@ -147,15 +136,16 @@ final class NodeRegistrar {
     }
 
     /**
-     * Adopts the weight and rejections in this node's registration as read from ZooKeeper, so that they carry over to the
+     * Adopts the weight, rejections and reports in this node's registration as read from ZooKeeper, so that they carry over to the
      * next session. An older version that changes the weight drops the fields that it does not know; the next call of
-     * {@link #reject(Set, Set)} restores them.
+     * {@link #amend(UnaryOperator)} restores them.
      */
     void onRead(NodeInfo stored) {
         NodeInfo localNode = Objects.requireNonNull(registry.localNode())
                 .withWeight(stored.weight())
                 .withRejected(stored.rejected())
-                .withFaults(stored.faults());
+                .withFaults(stored.faults())
+                .withUnreachable(stored.unreachable());
         isIncomplete = !localNode.equals(stored);
         registry.updateLocalNode(localNode);
     }

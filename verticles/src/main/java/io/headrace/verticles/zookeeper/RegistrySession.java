@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.persistence.zookeeper.ZooKeeperClients;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.verticles.cluster.PartitionAssignment;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class RegistrySession {
     RegistrySession(ZooKeeperRegistry registry, long number, String servers, int timeoutMillis) throws IOException {
         this.registry = registry;
         this.timeoutMillis = timeoutMillis;
-        client = FailoverHostProvider.connect(servers, timeoutMillis, event -> registry.execute(() -> onEvent(event)));
+        client = ZooKeeperClients.connect(servers, timeoutMillis, event -> registry.execute(() -> onEvent(event)));
         view = new ViewReader(registry, this, client, number, this::onViewLoaded);
         registrar = new NodeRegistrar(registry, this, client, view);
         claimer = new PartitionClaimer(registry, this, client, view);
@@ -60,6 +61,10 @@ final class RegistrySession {
     /** Thread-safe. */
     boolean isConnected() {
         return isConnected;
+    }
+
+    ZooKeeper client() {
+        return client;
     }
 
     SessionMarker marker() {
@@ -120,7 +125,7 @@ final class RegistrySession {
         if (!closed) {
             LOG.warn(
                     "This node was removed from the cluster and will rejoin. Either its session expired, or other nodes"
-                            + " evicted it because its event bus port refused their connections; check the firewall");
+                            + " evicted it because they could not connect to it; check the firewall");
             abandon();
         }
     }
@@ -133,7 +138,7 @@ final class RegistrySession {
 
     /**
      * Abandons the session. The client is closed on another thread, because closing can block on an unresponsive server
-     * and this node must release its partitions immediately.
+     * and this node must suspend its partitions immediately.
      */
     private void abandon() {
         isConnected = false;

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.zookeeper;
 
+import io.headrace.persistence.zookeeper.ZooKeeperClients;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -30,7 +31,7 @@ final class ZooKeeperConnector {
                 outcome.offer(event.getState());
             }
         };
-        ZooKeeper client = new ZooKeeper(servers, sessionMillis, watcher, id, password);
+        ZooKeeper client = ZooKeeperClients.resume(servers, sessionMillis, watcher, id, password);
         if (outcome.poll(sessionMillis, TimeUnit.MILLISECONDS) == KeeperState.SyncConnected) {
             return Optional.of(client);
         }

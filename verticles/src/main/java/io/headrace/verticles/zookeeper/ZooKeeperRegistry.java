@@ -21,6 +21,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -103,6 +104,20 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     /**
+     * Returns an administrator that shares the current session, so that a request opens none. Closing it has no effect.
+     *
+     * @throws ClusterException if ZooKeeper is unreachable
+     */
+    public ClusterAdmin admin() {
+        RegistrySession current = session;
+        if (current == null || !current.isConnected()) {
+            throw new ClusterException(
+                    "this node has no connection to ZooKeeper at " + servers + "; retry, or use another node", null);
+        }
+        return ClusterAdmin.sharing(servers, current.client());
+    }
+
+    /**
      * Returns a stage that completes if another process registers under this node's ID after this node has lost its
      * session. The node must then stop.
      */
@@ -128,7 +143,16 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
 
     @Override
     public void reject(Set<String> partitions, Set<String> faults) {
-        execute(() -> withCurrentSession(current -> current.registrar().reject(partitions, faults)));
+        amend(node -> node.withRejected(partitions).withFaults(faults));
+    }
+
+    /** Publishes {@link NodeInfo#unreachable}. The attempt may fail, so callers must repeat it until the view changes. */
+    public void reportUnreachable(Set<String> nodes) {
+        amend(node -> node.withUnreachable(nodes));
+    }
+
+    private void amend(UnaryOperator<NodeInfo> change) {
+        execute(() -> withCurrentSession(current -> current.registrar().amend(change)));
     }
 
     @Override
@@ -154,7 +178,13 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
      * @param incarnation see {@link ClusterView#incarnations}
      */
     public void evict(String node, long incarnation) {
-        execute(() -> withCurrentSession(current -> current.evictor().evict(node, incarnation)));
+        execute(() -> withCurrentSession(current -> current.evictor()
+                .evict(
+                        node,
+                        incarnation,
+                        () -> LOG.warn(
+                                "Evicted node {}, because most nodes cannot connect to it; its partitions fail over",
+                                node))));
     }
 
     /**
@@ -263,7 +293,14 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
     }
 
     void onRegistrationConflict(RegistrySession source, long owner) {
-        if (source == session && registered.isDone() && !ownSessions.contains(owner)) {
+        NodeInfo self = localNode;
+        if (source != session || self == null) {
+            return;
+        }
+        if (ownSessions.contains(owner)) {
+            // ZooKeeper restarts the timeout of all sessions after an outage, also of those that were abandoned.
+            source.evictor().evict(self.id(), owner, () -> {});
+        } else if (registered.isDone()) {
             replaced.complete(null);
         }
     }

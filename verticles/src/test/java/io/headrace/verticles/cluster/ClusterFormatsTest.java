@@ -33,6 +33,10 @@ final class ClusterFormatsTest {
         NodeInfo node = NODE.withRejected(Set.of("segments-2", "segments-1"));
         assertThat(node.toJson().encode()).isEqualTo(text);
         assertThat(NodeInfo.fromJson(new JsonObject(text))).isEqualTo(node);
+
+        String reporting = text.replace("\"level", "\"unreachable\":[\"n2\"],\"level");
+        assertThat(node.withUnreachable(Set.of("n2")).toJson().encode()).isEqualTo(reporting);
+        assertThat(NodeInfo.fromJson(new JsonObject(reporting)).unreachable()).containsExactly("n2");
     }
 
     @Test

@@ -4,13 +4,20 @@ package io.headrace.verticles.cluster;
 import static io.headrace.verticles.cluster.NodeInfoFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.platform.ConnectErrorMessages;
+import io.headrace.testkit.runner.Seeded;
+import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.runner.TestTier;
+import io.headrace.verticles.host.FeatureLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -19,15 +26,22 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Simulates the detectors of a cluster on a network that reorders messages. */
+/** Simulates the detectors of a cluster on a network that reorders messages. Each node starts with one partition. */
 final class FailureDetectorTest {
     private static final int MAX_WAIT_TICKS = 32;
 
+    /** One missed ping, followed by a connection attempt that times out. */
+    private static final long DETECTION_TICKS = 2 + FailureDetector.FAILING_TICKS;
+
     private enum Link {
         UP,
+        /** The kernel accepts connections for a paused process. */
+        PAUSED,
+        /** Only established connections work. */
+        FILTERED,
         SILENT,
         REFUSING
     }
@@ -35,34 +49,39 @@ final class FailureDetectorTest {
     private final Random random = new Random(1);
     private final Map<String, FailureDetector> detectors = new TreeMap<>();
     private final Map<String, NodeInfo> nodes = new HashMap<>();
+    private final Map<String, String> owners = new HashMap<>();
     private final Map<String, Long> incarnations = new HashMap<>();
     private final List<Runnable> inFlight = new ArrayList<>();
+    private final Map<Long, List<Runnable>> timers = new HashMap<>();
     private final List<String> evicted = new ArrayList<>();
     private BiFunction<String, String, Link> links = (from, to) -> Link.UP;
+    private boolean hasQuorum = true;
+    private long now;
     private int pings;
 
     static IntStream clusterSizes() {
-        return IntStream.of(3, 4, TestTier.size(20, 100, 100));
+        return IntStream.of(3, 4, TestTier.size(12, 30, 30));
     }
 
     @ParameterizedTest
     @MethodSource("clusterSizes")
     @Tag("scaled")
-    void evictsKilledNodeWithinTwoTicks(int size) {
+    void evictsKilledNodeAfterOneMissedPing(int size) {
         start(size);
         for (String victim : List.copyOf(detectors.keySet())) {
             detectors.remove(victim);
-            run(2);
+            run(2 + (size - 2) / FailureDetector.MAX_PINGS_PER_TICK);
             assertThat(evicted).containsExactly(victim);
             evicted.clear();
             join(victim);
             run(1);
+            assertThat(view().unreachable()).isEmpty();
         }
     }
 
     @Test
-    void evictsTwoAdjacentNodes() {
-        start(6);
+    void evictsTwoOfFiveNodes() {
+        start(5);
         detectors.remove("n1");
         detectors.remove("n2");
         run(2);
@@ -71,69 +90,136 @@ final class FailureDetectorTest {
     }
 
     @Test
-    void sendsConstantNumberOfPingsPerNode() {
-        start(100);
-
-        assertThat(pings).isEqualTo(100 * FailureDetector.OBSERVERS);
-    }
-
-    @Test
-    void keepsSilentNode() {
+    void evictsVanishedNodeOnceConnectionAttemptsTimeOut() {
         start(3);
-        setLinksTo("n1", Link.SILENT);
-        run(100);
-
+        links = (from, to) -> from.equals("n1") || to.equals("n1") ? Link.SILENT : Link.UP;
+        run(FailureDetector.FAILING_TICKS);
         assertThat(evicted).isEmpty();
+        run(DETECTION_TICKS - FailureDetector.FAILING_TICKS);
+        assertThat(evicted).containsExactly("n1");
     }
 
     @Test
-    void keepsNodeThatRefusesOneObserverAtATime() {
+    void evictsAfterElection() {
         start(3);
-        for (String observer : List.of("n0", "n2")) {
-            links = (from, to) -> from.equals(observer) && to.equals("n1") ? Link.REFUSING : Link.UP;
-            run(10);
-            setLinksTo("n1", Link.UP);
-            run(FailureDetector.SUSPICION_TICKS);
-        }
-
-        assertThat(evicted).isEmpty();
-    }
-
-    @Test
-    void keepsNodeThatWasNeverReachable() {
-        setLinksTo("n1", Link.REFUSING);
-        start(3);
-        run(100);
-
-        assertThat(evicted).isEmpty();
-    }
-
-    @Test
-    void keepsDrainedNodeDuringShutdown() {
-        start(3);
-        nodes.put("n1", node("n1", 0));
-        publishView();
+        hasQuorum = false;
         detectors.remove("n1");
-        run(10);
+        run(20);
+        hasQuorum = true;
+        run(1);
+
+        assertThat(evicted).containsExactly("n1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FILTERED", "SILENT", "REFUSING"})
+    void excludesRejoinedNodeUntilItIsReached(Link fault) {
+        start(3);
+        setLinksTo("n1", fault);
+        run(FailureDetector.PINGS_PER_PROBE + DETECTION_TICKS);
+        assertThat(evicted).containsExactly("n1");
+
+        register("n1");
+        for (long tick = 0; tick < 2 * FailureDetector.RETENTION_TICKS; tick++) {
+            assertThat(AssignmentPlanner.eligible(view()))
+                    .extracting(NodeInfo::id)
+                    .containsExactly("n0", "n2");
+            run(1);
+        }
+        assertThat(evicted).containsExactly("n1");
+        setLinksTo("n1", Link.UP);
+        run(FailureDetector.PINGS_PER_PROBE + DETECTION_TICKS);
+        assertThat(AssignmentPlanner.eligible(view())).hasSize(3);
+    }
+
+    @Test
+    void forgetsDepartedNode() {
+        start(3);
+        detectors.remove("n1");
+        run(FailureDetector.RETENTION_TICKS + 5);
+
+        assertThat(nodes.values()).allMatch(node -> node.unreachable().isEmpty());
+    }
+
+    @Test
+    void sendsBoundedNumberOfPingsPerNode() {
+        start(40);
+
+        assertThat(pings).isLessThanOrEqualTo(40 * FailureDetector.MAX_PINGS_PER_TICK);
+    }
+
+    @Test
+    void keepsPausedNode() {
+        start(3);
+        setLinksTo("n1", Link.PAUSED);
+        run(100);
 
         assertThat(evicted).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {3, 10})
-    void evictsFlappingNodeOncePerMinute(int size) {
-        start(size);
-        for (long tick = 0; tick < 3 * FailureDetector.EVICTION_INTERVAL_TICKS; tick += 8) {
-            setLinksTo("n1", Link.REFUSING);
-            run(4);
-            setLinksTo("n1", Link.UP);
-            if (!nodes.containsKey("n1")) {
-                join("n1");
-            }
-            run(4);
-        }
+    @EnumSource(names = {"SILENT", "REFUSING"})
+    void keepsBothEndsOfBrokenLink(Link fault) {
+        start(3);
+        links = (from, to) -> !from.equals("n2") && !to.equals("n2") ? fault : Link.UP;
+        run(100);
 
-        assertThat(evicted).containsExactly("n1", "n1", "n1");
+        assertThat(detector("n0").failures()).containsOnlyKeys("n1");
+        assertThat(evicted).isEmpty();
+        assertThat(view().unreachable()).isEmpty();
+    }
+
+    /** Both sides of the split reach ZooKeeper. */
+    @Test
+    @Seeded
+    void neverEvictsMajority() {
+        Seeds.run(10, 100, seed -> {
+            FailureDetectorTest cluster = new FailureDetectorTest();
+            cluster.random.setSeed(seed);
+            int size = 2 + cluster.random.nextInt(7);
+            cluster.start(size);
+            Set<String> minority = new HashSet<>();
+            IntStream.range(0, size / 2).forEach(i -> minority.add("n" + cluster.random.nextInt(size)));
+            Link fault = cluster.random.nextBoolean() ? Link.SILENT : Link.REFUSING;
+            cluster.links = (from, to) -> minority.contains(from) == minority.contains(to) ? Link.UP : fault;
+            cluster.run(3 * DETECTION_TICKS);
+
+            assertThat(cluster.evicted)
+                    .containsExactlyInAnyOrderElementsOf(2 * minority.size() < size ? minority : Set.of());
+        });
+    }
+
+    @Test
+    void excludesNoNodeIfAllAreUnreachable() {
+        start(3);
+        links = (from, to) -> Link.SILENT;
+        run(100);
+
+        assertThat(evicted).isEmpty();
+        assertThat(view().unreachable()).isEmpty();
+    }
+
+    @Test
+    void hasNoVerdictDuringUpgrade() {
+        start(3);
+        nodes.put("n1", NodeInfo.fromJson(node("n1", 1).toJson().put("level", FeatureLevel.PREVIOUS.number())));
+        publishView();
+        setLinksTo("n1", Link.REFUSING);
+        run(10);
+
+        assertThat(evicted).isEmpty();
+    }
+
+    @Test
+    void doesNotReportDrainedNodeDuringShutdown() {
+        start(3);
+        nodes.put("n1", node("n1", 0));
+        owners.remove("n1");
+        publishView();
+        detectors.remove("n1");
+        run(FailureDetector.FAILING_TICKS - 1);
+
+        assertThat(detector("n0").failures()).isEmpty();
     }
 
     @Test
@@ -149,20 +235,20 @@ final class FailureDetectorTest {
     }
 
     @Test
-    void waitsForKilledNodeUntilItIsEvicted() {
-        start(10);
-        detectors.remove("n7");
-        CompletableFuture<Void> waiter = await("n7");
-        run(1);
+    void waitsForVanishedNodeUntilItIsEvicted() {
+        start(3);
+        setLinksTo("n1", Link.SILENT);
+        CompletableFuture<Void> waiter = await("n1");
+        run(FailureDetector.FAILING_TICKS - 1);
         assertThat(waiter).isNotDone();
-        run(1);
+        run(DETECTION_TICKS);
         assertThat(waiter).isDone();
     }
 
     @Test
-    void waitsOnlyOnceForUnreachableNodeThatKeepsItsSession() {
+    void waitsOnlyOnceForSilentNodeThatKeepsItsSession() {
         start(10);
-        setLinksTo("n7", Link.SILENT);
+        setLinksTo("n7", Link.PAUSED);
         CompletableFuture<Void> waiter = await("n7");
         run(MAX_WAIT_TICKS - 1);
         assertThat(waiter).isNotDone();
@@ -172,7 +258,7 @@ final class FailureDetectorTest {
 
         setLinksTo("n7", Link.UP);
         run(MAX_WAIT_TICKS);
-        assertThat(await("n7")).as("after the node was reachable again").isNotDone();
+        assertThat(await("n7")).as("after the node has responded again").isNotDone();
     }
 
     @Test
@@ -208,19 +294,32 @@ final class FailureDetectorTest {
     private void join(String id) {
         detectors.put(
                 id, new FailureDetector(id, MAX_WAIT_TICKS * FailureDetector.TICK_MILLIS, new SimulatedTransport(id)));
+        register(id);
+        deliver();
+        owners.put(id, id);
+        publishView();
+    }
+
+    private void register(String id) {
         nodes.put(id, node(id, 1));
         incarnations.put(id, random.nextLong());
         publishView();
     }
 
+    private ClusterView view() {
+        return new ClusterView(1, nodes, owners, incarnations, PartitionAssignment.NONE);
+    }
+
     private void publishView() {
-        ClusterView view = new ClusterView(1, nodes, Map.of(), incarnations, PartitionAssignment.NONE);
+        ClusterView view = view();
         detectors.values().forEach(detector -> detector.onViewChanged(view));
     }
 
     private void run(long ticks) {
         for (long i = 0; i < ticks; i++) {
             detectors.values().forEach(FailureDetector::tick);
+            deliver();
+            inFlight.addAll(timers.getOrDefault(now++, List.of()));
             deliver();
         }
     }
@@ -245,28 +344,38 @@ final class FailureDetectorTest {
         @Override
         public void ping(String node, Runnable onResponse) {
             pings++;
-            if (linkTo(node) == Link.UP) {
+            if (linkTo(node) == Link.UP || linkTo(node) == Link.FILTERED) {
                 inFlight.add(onResponse);
             }
         }
 
         @Override
-        public void probe(NodeInfo node, Consumer<Boolean> onResult) {
-            inFlight.add(() -> onResult.accept(linkTo(node.id()) == Link.REFUSING));
+        public void probe(NodeInfo node, Consumer<Optional<String>> onResult) {
+            switch (linkTo(node.id())) {
+                case UP, PAUSED -> inFlight.add(() -> onResult.accept(Optional.empty()));
+                case REFUSING -> inFlight.add(() -> onResult.accept(Optional.of(ConnectErrorMessages.REFUSED)));
+                case FILTERED, SILENT ->
+                    timers.computeIfAbsent(now + FailureDetector.FAILING_TICKS, tick -> new ArrayList<>())
+                            .add(() -> onResult.accept(Optional.of("timed out")));
+            }
         }
 
         @Override
-        public void sendSuspicion(String observer, String node, long incarnation) {
-            if (linkTo(observer) == Link.UP) {
-                inFlight.add(() -> detector(observer).onSuspicion(node, incarnation));
-            }
+        public void report(Set<String> unreachable) {
+            inFlight.add(() -> {
+                if (hasQuorum) {
+                    nodes.computeIfPresent(self, (id, node) -> node.withUnreachable(unreachable));
+                    publishView();
+                }
+            });
         }
 
         @Override
         public void evict(String node, long incarnation) {
             inFlight.add(() -> {
-                if (incarnations.remove(node, incarnation)) {
+                if (hasQuorum && incarnations.remove(node, incarnation)) {
                     nodes.remove(node);
+                    owners.remove(node);
                     evicted.add(node);
                     publishView();
                 }

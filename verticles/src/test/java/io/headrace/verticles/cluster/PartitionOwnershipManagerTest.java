@@ -65,6 +65,58 @@ final class PartitionOwnershipManagerTest {
     }
 
     @Test
+    @Seeded
+    void resumesAllPartitionsAfterZooKeeperOutage() {
+        Seeds.run(6, 60, seed -> {
+            ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(seed);
+            cluster.members.values().forEach(member -> member.openings = 0);
+            cluster.graceTimers = new ArrayList<>();
+
+            cluster.members.values().forEach(member -> cluster.endSession(member, () -> {}));
+            cluster.run();
+            assertThat(cluster.members.values()).allMatch(member -> member.open.isEmpty());
+            for (String id : List.of("c", "a", "b")) {
+                cluster.startNode(id);
+                cluster.run();
+            }
+            cluster.graceTimers.forEach(Runnable::run);
+
+            cluster.settle();
+            assertThat(cluster.members.values()).allMatch(member -> member.openings == 0);
+        });
+    }
+
+    @Test
+    void takesOverFromNodeThatDoesNotReturnAfterZooKeeperOutage() {
+        ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(1);
+        cluster.members.values().forEach(member -> cluster.endSession(member, () -> {}));
+        cluster.run();
+        Member a = cluster.startNode("a");
+        cluster.run();
+        assertThat(a.open).hasSize(SEGMENTS.size() + STREAMS.size());
+
+        cluster.startNode("b");
+        cluster.startNode("c");
+        cluster.settle();
+    }
+
+    @Test
+    void assignsNothingToUnreachableNodeAndReturnsItsShare() {
+        ClusterSimulation cluster = ClusterSimulation.ofThreeNodes(1);
+        Member b = cluster.members.get("b");
+        int share = b.open.size();
+        cluster.reportUnreachable("b");
+        cluster.expire(b);
+        cluster.run();
+        assertThat(b.open).isEmpty();
+        assertThat(b.suspended).isEmpty();
+        assertThat(cluster.owners).hasSize(SEGMENTS.size() + STREAMS.size());
+
+        cluster.settle();
+        assertThat(b.open).hasSizeBetween(share - 1, share + 1);
+    }
+
+    @Test
     void releasesAllPartitionsOnShutdown() {
         ClusterSimulation cluster = new ClusterSimulation(1);
         Member a = cluster.startNode("a");
@@ -253,6 +305,10 @@ final class PartitionOwnershipManagerTest {
 
         long sessions;
 
+        /** The held ends of grace periods; null if they are not held. */
+        @Nullable
+        List<Runnable> graceTimers;
+
         final ClusterPartitions partitions;
         PartitionAssignment assignment = PartitionAssignment.NONE;
         long nowMillis;
@@ -290,6 +346,15 @@ final class PartitionOwnershipManagerTest {
 
         /** Expires a node's session. The node may be notified much later. */
         void expire(Member member) {
+            endSession(member, () -> startNode(member.id));
+        }
+
+        void reportUnreachable(String victim) {
+            nodes.replaceAll((id, node) -> node.withUnreachable(id.equals(victim) ? Set.of() : Set.of(victim)));
+            publishView();
+        }
+
+        void endSession(Member member, Runnable onNotified) {
             Session session = member.session;
             if (session == null) {
                 return;
@@ -300,9 +365,8 @@ final class PartitionOwnershipManagerTest {
             owners.values().removeIf(owner -> owner == session);
             publishView();
             member.post(() -> {
-                member.manager.onSessionLost();
-                member.coordinator.onSessionLost();
-                startNode(member.id);
+                member.gate.onSessionLost();
+                onNotified.run();
             });
         }
 
@@ -319,8 +383,7 @@ final class PartitionOwnershipManagerTest {
                     // Like the real registry, skip some of the views that are already outdated.
                     if (session == member.session
                             && (member.viewCount == viewNumber || random.nextInt(members.size()) < 3)) {
-                        member.coordinator.onViewChanged(sessionView);
-                        member.manager.onViewChanged(sessionView);
+                        member.gate.onViewChanged(sessionView);
                     }
                 });
             });
@@ -374,6 +437,16 @@ final class PartitionOwnershipManagerTest {
                 case 9, 10 ->
                     all.stream().filter(member -> random.nextInt(3) == 0).forEach(member -> IntStream.range(0, 8)
                             .forEach(second -> member.check(Set.of(NodeFault.BOOKIES))));
+                case 11 -> {
+                    // A wrong verdict, with or without the eviction.
+                    if (!all.isEmpty()) {
+                        Member victim = all.get(random.nextInt(all.size()));
+                        reportUnreachable(victim.id);
+                        if (random.nextBoolean()) {
+                            expire(victim);
+                        }
+                    }
+                }
                 default -> {}
             }
         }
@@ -437,6 +510,7 @@ final class PartitionOwnershipManagerTest {
                 assertThat(found.put(name, member.id)).as(name).isNull();
             }));
             assertThat(found).isEqualTo(expected);
+            assertThat(members.values()).allMatch(member -> member.suspended.isEmpty());
         }
     }
 
@@ -457,14 +531,18 @@ final class PartitionOwnershipManagerTest {
     }
 
     /** A simulated node with its ownership manager, partitions and registry client. */
-    private static final class Member implements ClusterRegistry, PartitionOwnershipManager.Lifecycle, Loop {
+    private static final class Member
+            implements ClusterRegistry, ClusterRegistry.Listener, PartitionOwnershipManager.Lifecycle, Loop {
         final ClusterSimulation cluster;
         final String id;
         final List<Runnable> inbox = new ArrayList<>();
         final Map<String, Session> open = new TreeMap<>();
         final PartitionOwnershipManager manager;
         final AssignmentCoordinator coordinator;
+        final RejoinGate gate;
+        final Set<String> suspended = new TreeSet<>();
         long viewCount;
+        int openings;
 
         @Nullable
         Session session;
@@ -485,6 +563,20 @@ final class PartitionOwnershipManagerTest {
             coordinator = new AssignmentCoordinator(
                     id, cluster.partitions, 0.5, () -> cluster.nowMillis, update -> post(() -> cluster.store(update)));
             manager = new PartitionOwnershipManager(id, cluster.partitions, this, this, this, ClusterSimulation.MOVES);
+            gate = new RejoinGate(
+                    this, (millis, task) -> (cluster.graceTimers == null ? inbox : cluster.graceTimers).add(task));
+        }
+
+        @Override
+        public void onViewChanged(ClusterView view) {
+            coordinator.onViewChanged(view);
+            manager.onViewChanged(view);
+        }
+
+        @Override
+        public void onSessionLost() {
+            manager.onSessionLost();
+            coordinator.onSessionLost();
         }
 
         void post(Runnable task) {
@@ -492,8 +584,10 @@ final class PartitionOwnershipManagerTest {
         }
 
         void fence(Random random) {
-            if (!open.isEmpty() && random.nextInt(3) == 0) {
-                manager.onFenced(List.copyOf(open.keySet()).get(random.nextInt(open.size())));
+            List<String> hosted = new ArrayList<>(open.keySet());
+            hosted.addAll(suspended);
+            if (!hosted.isEmpty() && random.nextInt(3) == 0) {
+                manager.onFenced(hosted.get(random.nextInt(hosted.size())));
             }
         }
 
@@ -519,6 +613,24 @@ final class PartitionOwnershipManagerTest {
 
         @Override
         public void open(String partition) {
+            assertThat(suspended).doesNotContain(partition);
+            openings++;
+            serve(partition);
+        }
+
+        @Override
+        public void suspend(String partition) {
+            assertThat(open.remove(partition)).isNotNull();
+            suspended.add(partition);
+        }
+
+        @Override
+        public void resume(String partition) {
+            assertThat(suspended.remove(partition)).isTrue();
+            serve(partition);
+        }
+
+        private void serve(String partition) {
             assertThat(open).doesNotContainKey(partition);
             Session owner = cluster.owners.get(partition);
             open.put(partition, owner != null && owner.member == this ? owner : new Session(this).markExpired());
@@ -554,6 +666,7 @@ final class PartitionOwnershipManagerTest {
         @Override
         public void abandon(String partition, String reason, Runnable closed) {
             open.remove(partition);
+            suspended.remove(partition);
             post(closed);
         }
 

@@ -249,15 +249,15 @@ final class PartitionHostTest {
     void reportsLocalDiskFailureOnlyIfItPreventsOpening() {
         logs.failOpens(Integer.MAX_VALUE, LogException.Kind.LOCAL);
         HostedPartition<Long, Long> partition = open("p");
-        eventually(partition::hasLocalDiskFailure);
+        eventually(partition::mayOpenElsewhere);
         logs.failOpens(0);
         assertThat(submit(partition, 5).join()).isEqualTo(5);
-        assertThat(partition.hasLocalDiskFailure()).isFalse();
+        assertThat(partition.mayOpenElsewhere()).isFalse();
         logs.breakLog("p", LogException.Kind.LOCAL);
         logs.failOpens(Integer.MAX_VALUE);
         assertThat(submit(partition, 1).join()).isEqualTo(-1);
         eventually(() -> partition.state() == HostedPartition.State.OPENING);
-        assertThat(partition.hasLocalDiskFailure()).isFalse();
+        assertThat(partition.mayOpenElsewhere()).isFalse();
         logs.failOpens(0);
         assertThat(submit(partition, 7).join()).isEqualTo(12);
     }

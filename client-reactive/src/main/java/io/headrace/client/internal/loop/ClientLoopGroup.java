@@ -8,17 +8,21 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.dns.AddressResolverOptions;
 import io.vertx.core.file.FileSystemOptions;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A client's event loops, on either its own Vert.x instance or the application's. */
 public final class ClientLoopGroup {
+    private static final int ADDRESS_CACHE_SECONDS = 3;
+
     private final Vertx vertx;
     private final List<ClientLoop> all;
     private final Queue<Supplier<Future<Void>>> clients = new ConcurrentLinkedQueue<>();
@@ -50,9 +54,18 @@ public final class ClientLoopGroup {
                 .setWorkerPoolSize(1)
                 .setInternalBlockingPoolSize(1)
                 .setUseDaemonThread(true)
+                .setAddressResolverOptions(resolverOptions())
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
         return new ClientLoopGroup(vertx, createContexts(vertx, count), false, clock);
+    }
+
+    /** Follows a host name to its replacement machine. By default, Vert.x reads the hosts file only once. */
+    private static AddressResolverOptions resolverOptions() {
+        return new AddressResolverOptions()
+                .setCacheMaxTimeToLive(ADDRESS_CACHE_SECONDS)
+                .setHostsRefreshPeriod(ADDRESS_CACHE_SECONDS)
+                .setHostsRefreshPeriodUnit(TimeUnit.SECONDS);
     }
 
     /**

@@ -41,6 +41,9 @@ public final class StoreConnection {
     /** The connection stays open as long as the store sends data at least this often. */
     public static final Duration KEEP_ALIVE_TIMEOUT = PROBE_INTERVAL.multipliedBy(MAX_SILENT_INTERVALS);
 
+    /** The interval of the checks for a response. The second failed check sends a keep-alive, and the third reports silence. */
+    private static final Duration RESPONSE_INTERVAL = Duration.ofMillis(400);
+
     /** The write queue size above which appends are paused. */
     private static final int MAX_UNSENT_BYTES = 512 << 10;
 
@@ -63,12 +66,16 @@ public final class StoreConnection {
     private final NetSocket socket;
     private final HostAndPort node;
     private final Runnable closeHandler;
+    private final Runnable silenceHandler;
     private final FrameReader frames = new FrameReader(this::onCommand);
     private final List<Runnable> writableTasks = new ArrayList<>();
     private final Map<Long, Exchange> exchanges = new LinkedHashMap<>();
     private ClientLoop.Cancellable probeTimer;
     private long lastRequestId;
     private int silentIntervals;
+    private boolean isAwaitingResponse;
+    private boolean isCheckScheduled;
+    private int checksWithoutResponse;
     private long unsentBytes;
     private boolean flushScheduled;
     private int abandonedReads;
@@ -81,12 +88,15 @@ public final class StoreConnection {
      * Must be called on the socket's event loop, immediately after connecting.
      *
      * @param closeHandler called, possibly twice, when the connection must no longer be handed out
+     * @param silenceHandler called repeatedly once the store has been silent for about a second
      */
-    StoreConnection(ClientLoop loop, NetSocket socket, HostAndPort node, Runnable closeHandler) {
+    StoreConnection(
+            ClientLoop loop, NetSocket socket, HostAndPort node, Runnable closeHandler, Runnable silenceHandler) {
         this.loop = loop;
         this.socket = socket;
         this.node = node;
         this.closeHandler = closeHandler;
+        this.silenceHandler = silenceHandler;
         socket.setWriteQueueMaxSize(MAX_UNSENT_BYTES);
         SocketChannels.onWritable(socket, this::onWritable);
         SocketChannels.onBytes(socket, this::onBytes);
@@ -174,6 +184,24 @@ public final class StoreConnection {
     private void flush() {
         flushScheduled = false;
         SocketChannels.flush(socket);
+        isAwaitingResponse = true;
+        if (!isCheckScheduled) {
+            isCheckScheduled = true;
+            loop.schedule(RESPONSE_INTERVAL, this::checkResponse);
+        }
+    }
+
+    private void checkResponse() {
+        isCheckScheduled = isAwaitingResponse && !closed;
+        if (isCheckScheduled) {
+            loop.schedule(RESPONSE_INTERVAL, this::checkResponse);
+            if (++checksWithoutResponse == 2) {
+                // A read at the end of a segment has no response.
+                send(WireCommand.KeepAlive.INSTANCE);
+            } else if (checksWithoutResponse > 2 && !exchanges.isEmpty()) {
+                silenceHandler.run();
+            }
+        }
     }
 
     /**
@@ -233,6 +261,8 @@ public final class StoreConnection {
 
     private void onBytes(ByteBuf bytes) {
         silentIntervals = 0;
+        isAwaitingResponse = false;
+        checksWithoutResponse = 0;
         try {
             frames.read(bytes);
         } catch (WireFormatException e) {

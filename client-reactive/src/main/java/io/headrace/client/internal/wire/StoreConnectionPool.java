@@ -33,7 +33,9 @@ import io.vertx.core.net.HostAndPort;
 import io.vertx.core.net.NetSocket;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * connections, which must not block readers. A server also tracks a limited number of writers per connection until it
  * closes, so append connections are replaced before reaching that limit. So are connections with many
  * {@linkplain StoreConnection#abandonRead abandoned reads}.
+ *
+ * <p>A lost machine does not close its connections. If a node is silent for about a second, the pool asks a controller for the
+ * owner of a segment that it had. Controllers respond once the owner does, or has been replaced.
  */
 public final class StoreConnectionPool {
     /** The heap for cached owners, and again for tokens. An evicted entry costs one controller call. */
@@ -58,6 +63,8 @@ public final class StoreConnectionPool {
 
     /** The number of writers after which a connection is replaced. Matches the Pravega client. */
     private static final int MAX_WRITERS = 2_000;
+
+    private static final Duration CONNECT_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** The purpose of a connection. */
     public enum Purpose {
@@ -83,12 +90,12 @@ public final class StoreConnectionPool {
 
     /** An open or opening connection, and the number of writers it has been handed to. */
     private static final class PooledConnection {
-        final Future<StoreConnection> connection;
+        final Promise<StoreConnection> opening = Promise.promise();
+        final Future<StoreConnection> connection = opening.future();
         int writers;
 
-        PooledConnection(Future<StoreConnection> connection) {
-            this.connection = connection;
-        }
+        /** The segment for which the connection was last handed out. */
+        String segment = "";
     }
 
     private final ClientLoop loop;
@@ -97,6 +104,9 @@ public final class StoreConnectionPool {
     private final Duration deadline;
     private final @Nullable DelegationTokenCache tokens;
     private final Map<Key, PooledConnection> pool = new HashMap<>();
+
+    /** The silent nodes for which a lookup is in progress. */
+    private final Set<HostAndPort> suspects = new HashSet<>();
 
     /** The owner lookups in progress, by stream. */
     private final Map<String, FanOutLimiter> lookups = new HashMap<>();
@@ -201,11 +211,11 @@ public final class StoreConnectionPool {
         String parent = SegmentName.primary(segment);
         HostAndPort cached = owners.get(parent);
         if (cached != null) {
-            return connect(cached, purpose).onFailure(cause -> owners.remove(parent, cached));
+            return connect(cached, purpose, parent).onFailure(cause -> owners.remove(parent, cached));
         }
         return lookUpOwner(name(parent)).compose(node -> {
             owners.put(parent, node);
-            return connect(node, purpose).onFailure(cause -> owners.remove(parent, node));
+            return connect(node, purpose, parent).onFailure(cause -> owners.remove(parent, node));
         });
     }
 
@@ -279,12 +289,13 @@ public final class StoreConnectionPool {
                         : Future.failedFuture(toError(segment, reply)));
     }
 
-    private Future<StoreConnection> connect(HostAndPort node, Purpose purpose) {
+    private Future<StoreConnection> connect(HostAndPort node, Purpose purpose, String segment) {
         Key key = new Key(node, purpose);
         PooledConnection pooled = pool.get(key);
         if (pooled == null) {
             pooled = open(key);
         }
+        pooled.segment = segment;
         if (purpose.bindsWriters && ++pooled.writers == MAX_WRITERS) {
             pool.remove(key);
             pooled.connection.onSuccess(StoreConnection::retire);
@@ -294,19 +305,66 @@ public final class StoreConnectionPool {
 
     private PooledConnection open(Key key) {
         HostAndPort node = key.node;
-        Promise<StoreConnection> opening = Promise.promise();
-        PooledConnection pooled = new PooledConnection(opening.future());
+        PooledConnection pooled = new PooledConnection();
         pool.put(key, pooled);
+        checkWhileOpening(node, pooled);
         connector
                 .apply(node)
                 .onComplete(
-                        socket -> opening.complete(
-                                new StoreConnection(loop, socket, node, () -> pool.remove(key, pooled))),
+                        socket -> {
+                            if (pooled.connection.isComplete()) {
+                                var unused = socket.close();
+                            } else {
+                                pooled.opening.complete(new StoreConnection(
+                                        loop,
+                                        socket,
+                                        node,
+                                        () -> pool.remove(key, pooled),
+                                        () -> leaveIfReplaced(node, pooled)));
+                            }
+                        },
                         cause -> {
                             pool.remove(key, pooled);
-                            opening.fail(new UnavailableException(
+                            pooled.opening.tryFail(new UnavailableException(
                                     "failed to connect to segment store " + node + ": " + cause.getMessage(), cause));
                         });
         return pooled;
+    }
+
+    private void checkWhileOpening(HostAndPort node, PooledConnection pooled) {
+        loop.schedule(CONNECT_CHECK_INTERVAL, () -> {
+            if (!pooled.connection.isComplete()) {
+                leaveIfReplaced(node, pooled);
+                checkWhileOpening(node, pooled);
+            }
+        });
+    }
+
+    private void leaveIfReplaced(HostAndPort node, PooledConnection silent) {
+        if (suspects.add(node)) {
+            controller.ownerOf(name(silent.segment)).onComplete(lookup -> {
+                suspects.remove(node);
+                if (lookup.succeeded() && !lookup.result().equals(node)) {
+                    leave(node, silent);
+                }
+            });
+        }
+    }
+
+    /** @param silent a connection to the node, which may have been retired from the pool */
+    private void leave(HostAndPort node, PooledConnection silent) {
+        owners.values().removeIf(node::equals);
+        Set<PooledConnection> connections = new HashSet<>(Set.of(silent));
+        for (Purpose purpose : Purpose.values()) {
+            PooledConnection pooled = pool.remove(new Key(node, purpose));
+            if (pooled != null) {
+                connections.add(pooled);
+            }
+        }
+        for (PooledConnection pooled : connections) {
+            pooled.opening.tryFail(new UnavailableException("segment store " + node + " has been replaced"));
+            pooled.connection.onSuccess(
+                    connection -> connection.abort("was closed, because the store has been replaced"));
+        }
     }
 }

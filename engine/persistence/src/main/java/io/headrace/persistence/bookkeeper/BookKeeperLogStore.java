@@ -102,15 +102,16 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
      * @throws LogException UNAVAILABLE if the connection attempt times out
      */
     public static BookKeeperLogStore connect(LogOptions options) throws InterruptedException {
-        return connect(options, CompressionPolicy.fixed(true));
+        return connect(options, () -> BookKeeperClientFactory.connect(configuration(options), options.zooKeeper()));
     }
 
-    /** Like {@link #connect(LogOptions)}, but compresses entries only as the policy permits. */
-    public static BookKeeperLogStore connect(LogOptions options, CompressionPolicy compression)
+    /** Like {@link #connect(LogOptions)}, but shares a session, and compresses entries only as the policy permits. */
+    public static BookKeeperLogStore connect(LogOptions options, CompressionPolicy compression, ZooKeeperSession shared)
             throws InterruptedException {
         return connect(
                 options,
                 compression,
+                shared,
                 () -> BookKeeperClientFactory.connect(configuration(options), options.zooKeeper()));
     }
 
@@ -120,11 +121,14 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     static BookKeeperLogStore connect(LogOptions options, ClientFactory clientFactory) throws InterruptedException {
-        return connect(options, CompressionPolicy.fixed(true), clientFactory);
+        return connect(options, CompressionPolicy.fixed(true), null, clientFactory);
     }
 
     private static BookKeeperLogStore connect(
-            LogOptions options, CompressionPolicy compression, ClientFactory clientFactory)
+            LogOptions options,
+            CompressionPolicy compression,
+            @Nullable ZooKeeperSession shared,
+            ClientFactory clientFactory)
             throws InterruptedException {
         ScheduledExecutorService background =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("log-background"));
@@ -133,7 +137,9 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
         boolean connected = false;
         try {
             client = clientFactory.connect();
-            session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), background);
+            session = shared != null
+                    ? shared.share()
+                    : new ZooKeeperSession(options.zooKeeper(), options.sessionMillis());
             createRoot(session, options.metadataMillis());
             BookiePlacementPolicy.of(client).setZones(BookieRackMapping.readZones(new BookKeeperMetadata(client)));
             connected = true;

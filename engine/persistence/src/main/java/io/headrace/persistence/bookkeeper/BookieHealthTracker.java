@@ -11,6 +11,7 @@ import io.headrace.persistence.bookkeeper.BookieStatus.State;
 final class BookieHealthTracker {
     static final long TICK_MILLIS = 250;
     static final int UNRESPONSIVE_TICKS = 12;
+    static final int LOST_MACHINE_TICKS = 4;
     static final int SLOW_TICKS = 16;
     static final int RECOVERY_TICKS = 40;
 
@@ -55,6 +56,13 @@ final class BookieHealthTracker {
             silentTicks = 0;
         } else {
             failures++;
+        }
+    }
+
+    /** Shortens the wait for a silent bookie. One that responds stays in use, because only the node's port may be blocked. */
+    synchronized void onMachineLost() {
+        if (silentTicks >= LOST_MACHINE_TICKS) {
+            silentTicks = Math.max(silentTicks, UNRESPONSIVE_TICKS);
         }
     }
 

@@ -11,14 +11,17 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.net.BookieSocketAddress;
 import org.apache.bookkeeper.proto.BookieAddressResolver;
 import org.apache.bookkeeper.proto.BookieClient;
 import org.slf4j.Logger;
@@ -48,6 +51,7 @@ public final class BookieProber {
     private volatile BookieView view = BookieView.UNKNOWN;
     private volatile List<BookieStatus> statuses = List.of();
     private volatile boolean canWrite = true;
+    private volatile Predicate<String> isLostHost = host -> false;
 
     BookieProber(BookKeeper client, int ensembleSize) {
         this.client = client;
@@ -62,6 +66,15 @@ public final class BookieProber {
                 .watchReadOnlyBookies(bookies -> readOnly = Set.copyOf(bookies.getValue()));
         var unused =
                 executor.scheduleWithFixedDelay(this::tick, 0, BookieHealthTracker.TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Shares the node's knowledge of lost machines, so that writes leave their bookies without waiting for further probes.
+     *
+     * @param isLost tests an advertised host name or address; must not block
+     */
+    public void setLostHosts(Predicate<String> isLost) {
+        isLostHost = isLost;
     }
 
     /** Returns the status of each registered bookie, sorted by ID. */
@@ -155,9 +168,17 @@ public final class BookieProber {
     private BookieStatus advance(BookieId bookie, long typicalMillis) {
         BookieHealthTracker tracker = trackers.computeIfAbsent(bookie, id -> new BookieHealthTracker());
         State before = tracker.state();
+        Optional<BookieSocketAddress> address = addressOf(bookie);
+        if (address.map(BookieSocketAddress::getHostName).filter(isLostHost).isPresent()) {
+            tracker.onMachineLost();
+        }
         tracker.tick(typicalMillis);
         var status = new BookieStatus(
-                bookie.toString(), addressOf(bookie), tracker.state(), tracker.latencyMillis(), tracker.failures());
+                bookie.toString(),
+                address.map(Object::toString).orElse(ReplicationReport.UNKNOWN_ADDRESS),
+                tracker.state(),
+                tracker.latencyMillis(),
+                tracker.failures());
         if (status.state() != before) {
             switch (status.state()) {
                 case HEALTHY -> LOG.info("Bookie {} at {} has recovered", bookie, status.address());
@@ -174,11 +195,11 @@ public final class BookieProber {
         return status;
     }
 
-    private String addressOf(BookieId bookie) {
+    private Optional<BookieSocketAddress> addressOf(BookieId bookie) {
         try {
-            return client.getBookieAddressResolver().resolve(bookie).toString();
+            return Optional.of(client.getBookieAddressResolver().resolve(bookie));
         } catch (BookieAddressResolver.BookieIdNotResolvedException e) {
-            return ReplicationReport.UNKNOWN_ADDRESS;
+            return Optional.empty();
         }
     }
 

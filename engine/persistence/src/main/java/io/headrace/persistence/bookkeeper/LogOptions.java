@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param maxPendingBytes the maximum unacknowledged bytes per log; exceeding it fails the log
  * @param appendMillis the append timeout; exceeding it fails the log
  * @param metadataMillis the timeout for reading or updating a descriptor, including retries
- * @param sessionMillis the ZooKeeper session timeout; the client switches servers after two thirds of it without a
+ * @param sessionMillis the ZooKeeper session timeout; the client switches servers after half of it without a
  *     response
  * @param certificate this process's certificate, if the bookies require one; ZooKeeper TLS is configured separately
  *     with {@link ProcessCertificate#enableForZooKeeperClients}

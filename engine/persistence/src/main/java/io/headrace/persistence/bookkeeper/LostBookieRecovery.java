@@ -2,8 +2,12 @@
 package io.headrace.persistence.bookkeeper;
 
 import io.headrace.engine.log.LogException;
+import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
@@ -19,6 +23,7 @@ public final class LostBookieRecovery {
 
     private static final long CONFIRM_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_MILLIS = 200;
+    private static final int CONCURRENT_LEDGERS = 8;
 
     private LostBookieRecovery() {}
 
@@ -44,9 +49,7 @@ public final class LostBookieRecovery {
             BookieRackMapping.configure(conf, BookieRackMapping.readZones(metadata));
             BookKeeperAdmin admin = new BookKeeperAdmin(conf);
             try {
-                for (long ledger : admin.getLedgersContainBookies(lost).keySet()) {
-                    recover(ledger, lost, admin);
-                }
+                recoverAll(admin.getLedgersContainBookies(lost).keySet(), lost, admin);
                 return admin.getLedgersContainBookies(lost).size();
             } finally {
                 admin.close();
@@ -73,13 +76,30 @@ public final class LostBookieRecovery {
         }
     }
 
+    private static void recoverAll(Set<Long> ledgers, Set<BookieId> lost, BookKeeperAdmin admin)
+            throws InterruptedException {
+        ExecutorService workers =
+                Executors.newFixedThreadPool(CONCURRENT_LEDGERS, DaemonThreads.factory("ledger-recovery"));
+        try {
+            // A ledger whose task fails still names the lost bookie, and is counted afterwards.
+            var unused = workers.invokeAll(ledgers.stream()
+                    .<Callable<Long>>map(ledger -> () -> {
+                        recover(ledger, lost, admin);
+                        return ledger;
+                    })
+                    .toList());
+        } finally {
+            workers.shutdownNow();
+        }
+    }
+
     private static void recover(long ledger, Set<BookieId> lost, BookKeeperAdmin admin) throws InterruptedException {
         try {
             admin.openLedger(ledger).close();
             admin.recoverBookieData(ledger, lost, false, false);
         } catch (BKException.BKNoSuchLedgerExistsOnMetadataServerException e) {
             LOG.debug("Ledger {} has been deleted", ledger, e);
-        } catch (BKException e) {
+        } catch (BKException | RuntimeException e) {
             LOG.warn("Failed to re-replicate ledger {}: {}", ledger, e.getMessage());
         }
     }

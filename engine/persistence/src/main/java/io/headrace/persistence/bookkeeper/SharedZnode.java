@@ -4,7 +4,6 @@ package io.headrace.persistence.bookkeeper;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.bookkeeper.util.ZkUtils;
@@ -20,7 +19,7 @@ public final class SharedZnode implements AutoCloseable {
     /** ZooKeeper closes the connection of a client whose request exceeds 1 MiB. */
     public static final int MAX_BYTES = 1_000_000;
 
-    private static final int SESSION_MILLIS = 10_000;
+    private static final int TIMEOUT_MILLIS = 10_000;
     private static final int RETRY_MILLIS = 100;
 
     /** Computes the next content. Called again if another process has written in between. */
@@ -39,21 +38,15 @@ public final class SharedZnode implements AutoCloseable {
         }
     }
 
-    private final String servers;
     private final String path;
     private final ZooKeeperSession session;
     private final AtomicBoolean isStale = new AtomicBoolean(true);
     private final Watcher watcher = event -> isStale.set(true);
 
-    /**
-     * Starts connecting.
-     *
-     * @param timer schedules retries if an expired session cannot be replaced
-     */
-    public SharedZnode(String servers, String path, ScheduledExecutorService timer) throws IOException {
-        this.servers = servers;
+    /** @param session is closed by {@link #close} */
+    public SharedZnode(ZooKeeperSession session, String path) {
         this.path = path;
-        this.session = new ZooKeeperSession(servers, SESSION_MILLIS, timer);
+        this.session = session;
     }
 
     /** Returns the content if it may have changed since the previous call, and can be read now. Otherwise sends nothing. */
@@ -77,7 +70,7 @@ public final class SharedZnode implements AutoCloseable {
      * @throws NoResponseException if ZooKeeper is unavailable; the message says whether the update may have been applied
      */
     public Optional<byte[]> update(Update update) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SESSION_MILLIS);
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
         while (true) {
             Stat stat = new Stat();
             Optional<byte[]> current;
@@ -128,7 +121,7 @@ public final class SharedZnode implements AutoCloseable {
     }
 
     private String describe(KeeperException cause) {
-        return "ZooKeeper at " + servers + " is unavailable (" + cause.code() + ")";
+        return "ZooKeeper at " + session.servers() + " is unavailable (" + cause.code() + ")";
     }
 
     @Override

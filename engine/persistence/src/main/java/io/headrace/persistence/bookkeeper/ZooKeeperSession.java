@@ -1,10 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import io.headrace.persistence.zookeeper.ZooKeeperClients;
 import java.io.IOException;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
@@ -27,25 +28,32 @@ public final class ZooKeeperSession implements AutoCloseable {
     }
 
     private final ClientFactory clientFactory;
-    private final ScheduledExecutorService timer;
+    private final String servers;
+    private final AtomicInteger users = new AtomicInteger(1);
     private volatile ZooKeeper client;
     private volatile boolean connected;
     private volatile boolean closed;
     private final AtomicLong generation = new AtomicLong();
 
-    /**
-     * Starts connecting and returns immediately.
-     *
-     * @param timer schedules retries if an expired client cannot be replaced
-     */
-    public ZooKeeperSession(String servers, int sessionMillis, ScheduledExecutorService timer) throws IOException {
-        this(watcher -> new ZooKeeper(servers, sessionMillis, watcher), timer);
+    /** Starts connecting and returns immediately. */
+    public ZooKeeperSession(String servers, int sessionMillis) throws IOException {
+        this(servers, watcher -> ZooKeeperClients.connect(servers, sessionMillis, watcher));
     }
 
-    ZooKeeperSession(ClientFactory clientFactory, ScheduledExecutorService timer) throws IOException {
+    ZooKeeperSession(String servers, ClientFactory clientFactory) throws IOException {
         this.clientFactory = clientFactory;
-        this.timer = timer;
+        this.servers = servers;
         client = clientFactory.connect(this::onEvent);
+    }
+
+    /** Adds a user, who must call {@link #close} once. The session ends when its last user has done so. */
+    public ZooKeeperSession share() {
+        users.incrementAndGet();
+        return this;
+    }
+
+    String servers() {
+        return servers;
     }
 
     /** Returns the client for the current session. Its calls fail with connection loss while it is disconnected. */
@@ -63,7 +71,13 @@ public final class ZooKeeperSession implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
+        if (users.decrementAndGet() <= 0) {
+            closed = true;
+            closeClient();
+        }
+    }
+
+    private void closeClient() {
         try {
             client.close();
         } catch (InterruptedException e) {
@@ -98,20 +112,13 @@ public final class ZooKeeperSession implements AutoCloseable {
             // be closed.
             client = clientFactory.connect(this::onEvent);
             if (closed) {
-                close();
+                closeClient();
             }
         } catch (IOException | RuntimeException | Error e) {
             // The process may be temporarily out of file descriptors or threads.
             LOG.error("Failed to open a new ZooKeeper session, will retry", e);
-            scheduleReconnect();
-        }
-    }
-
-    private void scheduleReconnect() {
-        try {
-            var unused = timer.schedule(this::reconnect, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("Not reconnecting to ZooKeeper: the timer has been shut down", e);
+            CompletableFuture.delayedExecutor(RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(this::reconnect);
         }
     }
 }

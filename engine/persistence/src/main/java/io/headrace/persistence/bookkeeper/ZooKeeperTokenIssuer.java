@@ -7,8 +7,6 @@ import io.headrace.tiering.claim.SharedTokenIssuer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 import org.apache.zookeeper.CreateMode;
@@ -34,13 +32,13 @@ public final class ZooKeeperTokenIssuer implements SharedTokenIssuer, AutoClosea
 
     private final String cluster;
     private final long timeoutNanos;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final ZooKeeperSession session;
 
     /** Reused, because the client would otherwise accumulate one watcher per renewal. */
     private final Watcher requestWatcher = this::onWatchEvent;
 
     private volatile Runnable requestHandler = () -> {};
+    private volatile boolean isClosed;
 
     /**
      * Creates an issuer and starts connecting to ZooKeeper.
@@ -48,9 +46,14 @@ public final class ZooKeeperTokenIssuer implements SharedTokenIssuer, AutoClosea
      * @param cluster the cluster ID
      */
     public ZooKeeperTokenIssuer(LogOptions options, String cluster) throws IOException {
+        this(new ZooKeeperSession(options.zooKeeper(), options.sessionMillis()), options, cluster);
+    }
+
+    /** Creates an issuer with a session that {@link #close} closes. */
+    public ZooKeeperTokenIssuer(ZooKeeperSession session, LogOptions options, String cluster) {
         this.cluster = cluster;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.metadataMillis());
-        this.session = new ZooKeeperSession(options.zooKeeper(), options.sessionMillis(), timer);
+        this.session = session;
     }
 
     @Override
@@ -123,7 +126,7 @@ public final class ZooKeeperTokenIssuer implements SharedTokenIssuer, AutoClosea
                 try {
                     return tryUpdate(session.client(), path, change);
                 } catch (KeeperException e) {
-                    if (timer.isShutdown() || System.nanoTime() - start > timeoutNanos) {
+                    if (isClosed || System.nanoTime() - start > timeoutNanos) {
                         throw new StorageException(
                                 StorageException.Kind.UNAVAILABLE,
                                 "cannot verify ownership of long-term storage: ZooKeeper returned " + e.code(),
@@ -165,7 +168,7 @@ public final class ZooKeeperTokenIssuer implements SharedTokenIssuer, AutoClosea
 
     @Override
     public void close() {
-        timer.shutdownNow();
+        isClosed = true;
         session.close();
     }
 }

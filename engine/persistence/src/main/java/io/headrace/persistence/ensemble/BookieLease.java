@@ -79,7 +79,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         this.self = new LeaseHolder(options.advertised() + ":" + options.port(), lock, millis);
         this.onLoss = onLoss;
         // With a short session, the client leaves a silent ZooKeeper server before the lease expires.
-        this.session = new ZooKeeperSession(options.zooKeeper(), Math.max(MIN_LEASE_MILLIS, millis / 3), executor);
+        this.session = new ZooKeeperSession(options.zooKeeper(), Math.max(MIN_LEASE_MILLIS, millis / 3));
     }
 
     /**

@@ -34,7 +34,7 @@ public final class ZooKeeperMember {
     private static final int TICK_MILLIS = 500;
 
     /** How long the servers take to detect a lost leader. No ledger can replace a bookie during this time. */
-    private static final int SYNC_MILLIS = 3_000;
+    private static final int SYNC_MILLIS = 2_000;
 
     private static final int INIT_MILLIS = 20_000;
     private static final int MIN_SESSION_MILLIS = 2_000;

@@ -196,7 +196,7 @@ final class CheckpointUploader {
         storedTables.forEach(table -> tables.put(table.name(), table));
     }
 
-    /** Records a restore from local files. The storage is not accessed before the next upload. */
+    /** Records a restore from local files, without accessing the storage. */
     void onRestoredLocally(Checkpoint checkpoint, StoredCheckpoint stored) {
         known.put(checkpoint, stored);
         unchecked = stored.manifest();

@@ -71,6 +71,21 @@ final class CheckpointVerifier {
         return new CheckpointVerification(files.size(), bytes, repaired, unrepaired);
     }
 
+    /** Looks up the files of the known checkpoints without reading them. Must run in the upload queue. */
+    void findMissingFiles() {
+        try {
+            for (List<StoredFile> copies : uploads.neededCopies()) {
+                if (!closed.getAsBoolean()
+                        && !lost.contains(copies.get(0))
+                        && copies.stream().noneMatch(chunks::exists)) {
+                    markLost(copies.get(0));
+                }
+            }
+        } catch (LogException e) {
+            LOG.debug("Failed to look up checkpoint files; the next verification will", e);
+        }
+    }
+
     private Optional<StoredFile> loadFallback() {
         Optional<StoredFile> corrupt = uploads.loadFallback();
         corrupt.ifPresent(this::markLost);

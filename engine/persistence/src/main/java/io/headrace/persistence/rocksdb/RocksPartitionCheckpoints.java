@@ -93,11 +93,16 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
         Callback<ByteBuf> restored = Callback.of(
                 snapshot -> {
                     replicator.ifPresent(copies -> copies.onRestored(partition, checkpoint));
+                    // Only now, because recovery could have needed the local copy of the previous checkpoint.
+                    uploadQueue.execute(() -> {
+                        if (!closed) {
+                            cache.retainOnly(partition, checkpoint);
+                        }
+                    });
                     callback.done(snapshot);
                 },
                 callback::failed);
         localRestores.execute(() -> runRestoreStep(restored, () -> {
-            cache.retainOnly(partition, checkpoint);
             if (checkpoint == null) {
                 return emptyState();
             }
@@ -180,8 +185,10 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
                 chunks.load(table, target);
             }
         });
-        return new InitialState(
-                snapshot, rows, checkpoint.toString(), () -> uploads.onRestoredLocally(checkpoint, cached.stored()));
+        return new InitialState(snapshot, rows, checkpoint.toString(), () -> {
+            uploads.onRestoredLocally(checkpoint, cached.stored());
+            uploadQueue.execute(verifier::findMissingFiles);
+        });
     }
 
     private InitialState fetch(Checkpoint checkpoint) throws IOException {
@@ -353,6 +360,17 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     @Override
     public void setFallback(Checkpoint fallback) {
         uploadQueue.execute(() -> uploads.setFallback(fallback));
+    }
+
+    @Override
+    public void findMissingFiles(Runnable done) {
+        uploadQueue.execute(() -> {
+            try {
+                verifier.findMissingFiles();
+            } finally {
+                runOnLoop(done);
+            }
+        });
     }
 
     @Override

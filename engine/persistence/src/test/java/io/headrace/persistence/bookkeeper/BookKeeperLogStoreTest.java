@@ -145,7 +145,8 @@ class BookKeeperLogStoreTest extends LogStoreContract {
         assertThat(enabled.inputBytes() - enabled.outputBytes()).isGreaterThan(saved);
 
         CompressionPolicy disabled = CompressionPolicy.fixed(false);
-        try (BookKeeperLogStore plain = BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()), disabled)) {
+        try (BookKeeperLogStore plain =
+                BookKeeperLogStore.connect(LogOptions.of(ensemble.connectString()), disabled, store.session())) {
             PartitionLog next = open(plain);
             append(next, 4);
             assertThat(disabled.outputBytes()).isPositive().isEqualTo(disabled.inputBytes());

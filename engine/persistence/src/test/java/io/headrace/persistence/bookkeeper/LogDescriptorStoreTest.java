@@ -56,7 +56,7 @@ class LogDescriptorStoreTest {
     @BeforeEach
     void connect() throws Exception {
         proxy = LossyProxy.to(ensemble.connectString());
-        session = new ZooKeeperSession(proxy.address(), SESSION_MILLIS, timer);
+        session = new ZooKeeperSession(proxy.address(), SESSION_MILLIS);
         nodes = new LogDescriptorStore(session, timer, 60_000);
     }
 
@@ -142,7 +142,7 @@ class LogDescriptorStoreTest {
             }
             return client;
         };
-        try (ZooKeeperSession failing = new ZooKeeperSession(clientFactory, timer)) {
+        try (ZooKeeperSession failing = new ZooKeeperSession(proxy.address(), clientFactory)) {
             nodes = new LogDescriptorStore(failing, timer, 60_000);
             LogDescriptorStore.VersionedDescriptor stored = read();
             ZooKeeperSessionExpirer.expire(failing.client(), ensemble.connectString());

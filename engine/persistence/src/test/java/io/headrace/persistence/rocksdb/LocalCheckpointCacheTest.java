@@ -3,6 +3,7 @@ package io.headrace.persistence.rocksdb;
 
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.log.Checkpoint;
 import io.headrace.tiering.ChunkStorage;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LocalCheckpointCacheTest {
     @TempDir
@@ -88,5 +91,53 @@ final class LocalCheckpointCacheTest {
         try (TestCheckpointOwner elsewhere = new TestCheckpointOwner(directory.resolve("elsewhere"), files, 3)) {
             assertRestores(elsewhere, next);
         }
+    }
+
+    private void restart() {
+        owner.close();
+        owner = new TestCheckpointOwner(
+                RocksCheckpointStore.withLocalCopies(directory.resolve("local"), storage, RocksOptions.DEFAULT), 3);
+    }
+
+    @Test
+    void restoresAfterRestartAndRequestsReplacementOfLostCheckpoint() {
+        DatabaseDirectoryManager.delete(directory.resolve("stored/checkpoints"));
+        restart();
+
+        assertRestores(owner, checkpoint);
+        eventually(owner.checkpoints::needsReplacement);
+    }
+
+    @Test
+    void keepsPreviousCheckpointIfNewerOneIsLost() {
+        DatabaseDirectoryManager.delete(directory.resolve("stored/checkpoints"));
+        Checkpoint newer = new Checkpoint(checkpoint.location().replace("/1-", "/2-"), 30);
+
+        assertThat(owner.recover(List.of(newer, checkpoint))).isEqualTo("snapshot");
+    }
+
+    @Test
+    void rejectsOutdatedCheckpoint() {
+        restart();
+
+        assertThatThrownBy(
+                        () -> owner.restore(new Checkpoint(checkpoint.location().replace("/1-", "/2-"), 10)))
+                .hasMessageContaining("corrupt or missing");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"location", "manifest", "snapshot", ".sst"})
+    void rejectsCorruptCheckpointAfterRestart(String corrupt) throws IOException {
+        DatabaseDirectoryManager.delete(directory.resolve("stored/checkpoints"));
+        for (File file : FileUtils.listFiles(directory.resolve("local").toFile(), null, true)) {
+            if (file.getName().endsWith(corrupt)) {
+                byte[] bytes = Files.readAllBytes(file.toPath());
+                bytes[bytes.length / 2] ^= 1;
+                Files.write(file.toPath(), bytes);
+            }
+        }
+        restart();
+
+        assertThatThrownBy(() -> owner.restore(checkpoint)).hasMessageContaining("corrupt or missing");
     }
 }
