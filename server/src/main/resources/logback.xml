@@ -3,6 +3,7 @@
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <turboFilter class="io.headrace.server.launch.BrokenConnectionFilter"/>
+  <turboFilter class="io.headrace.server.launch.RedundantMessageFilter"/>
 
   <!-- BookKeeper passes the bookie, the ledger and the error in the MDC instead of the message. -->
   <appender name="stderr" class="io.headrace.server.launch.RateLimitedAppender">

@@ -55,13 +55,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 final class SecuredClusterIT {
-    /** Logged by BookKeeper and ZooKeeper on the first start, and for port probes. */
+    /** Logged by BookKeeper and ZooKeeper in normal operation. */
     private static final Pattern EXPECTED_LIBRARY_ERRORS = Pattern.compile(String.join(
             "|",
-            "Journal.*Problems reading from file",
-            "ZKRegistrationManager.*Ledger root path already exists",
             "AbstractZkLedgerManager.*Cancel watch ledger metadata failed.*NoWatcherException",
-            "NettyServerCnxnFactory.*Unsuccessful handshake",
             // Members that start together may need a second election, which refuses or ends connections.
             "(zookeeper.server.quorum|ClientCnxnSocketNetty).*(Connect|Socket|EOF|NativeIo)Exception",
             "BookieRequestHandler.*Unhandled exception.*(NativeIoException|SocketException)"));

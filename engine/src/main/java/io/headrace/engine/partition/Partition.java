@@ -59,6 +59,7 @@ public final class Partition<C, R> {
     private @Nullable Runnable stopRecovery;
 
     private @Nullable Runnable closed;
+    private long startMillis;
 
     public Partition(
             String name,
@@ -98,6 +99,7 @@ public final class Partition<C, R> {
             throw new IllegalStateException("partition " + name + " has already been started");
         }
         phase = Phase.RECOVERING;
+        startMillis = clock.millis();
         logs.open(name, loop, () -> phase == Phase.RECOVERING, Callback.of(this::recover, this::fail));
     }
 
@@ -280,7 +282,12 @@ public final class Partition<C, R> {
         ServingContext current = new ServingContext(this, log, store, recovered);
         serving = current;
         phase = Phase.SERVING;
-        LOG.info("Partition {} is serving in epoch {}, starting at frame {}", name, log.epoch(), log.nextFrame());
+        LOG.info(
+                "Partition {} is serving in epoch {} after {} ms, starting at frame {}",
+                name,
+                log.epoch(),
+                clock.millis() - startMillis,
+                log.nextFrame());
         turn.run(t -> {
             current.begin();
             machine.recovered(t);

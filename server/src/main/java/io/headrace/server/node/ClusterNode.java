@@ -443,7 +443,7 @@ public final class ClusterNode {
         PartitionOwnershipManager.Lifecycle lifecycle = new PartitionOwnershipManager.Lifecycle() {
             @Override
             public void open(String partition) {
-                LOG.info("Opening partition {}", partition);
+                LOG.debug("Opening partition {}", partition);
                 partitions.open(partition);
             }
 

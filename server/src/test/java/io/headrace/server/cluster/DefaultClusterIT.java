@@ -60,7 +60,7 @@ final class DefaultClusterIT {
                             .isEqualTo(PARTITIONS / 3);
                 }
                 assertThat(cluster.nodes().stream().flatMap(node -> node.errorLines().stream()))
-                        .filteredOn(line -> line.contains("Opening partition"))
+                        .filteredOn(line -> line.contains("is serving in epoch"))
                         .hasSize(PARTITIONS);
                 List<String> tiered = writeLargeEvents(client);
                 health.awaitHazelcast(true);

@@ -173,7 +173,7 @@ final class BookKeeperLogOpener {
     private void finish(OwnedDescriptor owned, LedgerHandle newLedger) {
         empty.forEach(ledger -> context.ledgers().deleteAfterLease(ledger.id()));
         chain.add(nextFrame, newLedger);
-        LOG.info(
+        LOG.debug(
                 "Opened log {} at epoch {}: frames {} to {} in {} ledgers",
                 context.partition(),
                 owned.current().epoch(),
