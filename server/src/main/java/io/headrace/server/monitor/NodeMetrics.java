@@ -47,7 +47,10 @@ public final class NodeMetrics {
     private static void addPartition(HostedPartition<?, ?> partition, MetricSamples samples) {
         String name = partition.name();
         HostedPartition.Sample sample = partition.sample();
-        samples.add(Metric.PARTITION_SERVING, partition.state() == HostedPartition.State.SERVING, name);
+        samples.add(
+                Metric.PARTITION_SERVING,
+                partition.state() == HostedPartition.State.SERVING && !partition.isSuspended(),
+                name);
         samples.add(Metric.PARTITION_OPEN_ATTEMPTS, sample.attempts(), name);
         samples.add(Metric.PARTITION_RECOVERY_SECONDS, sample.recoveryNanos() / NANOS_PER_SECOND, name);
         samples.add(Metric.PARTITION_HELD_OUTPUTS, sample.heldOutputs(), name);

@@ -222,7 +222,8 @@ public final class ClusterNode {
         FormationGate formation = new FormationGate(
                 self.isFounder() ? settings.get(Settings.MEMBERS).size() : 0,
                 List.of(keeper, startBalancer(vertx, self.node(), registry, partitions, host)));
-        all.state.addListener(new RejoinGate(formation, (millis, task) -> vertx.setTimer(millis, id -> task.run())));
+        all.state.addListener(
+                new RejoinGate(self.node(), formation, (millis, task) -> vertx.setTimer(millis, id -> task.run())));
         registry.listen(all.state);
         DiskProbe disk = started.add("disk probe", DiskProbe.start(data), DiskProbe::close);
         NodeConditionMonitor condition =

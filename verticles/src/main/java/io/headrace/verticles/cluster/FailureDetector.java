@@ -97,6 +97,9 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         /** The time since the start of the first attempt after the last successful one. */
         long failingTicks;
 
+        /** The tick at which the latest completed attempt started. */
+        long attemptTick;
+
         Peer(NodeInfo node, long incarnation) {
             this.node = node;
             this.incarnation = incarnation;
@@ -109,7 +112,7 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         }
     }
 
-    private record Outage(Failure failure, long firstTick, long lastTick) {}
+    private record Outage(Failure failure, long firstTick, long lastTick, long attemptTick) {}
 
     private final String nodeId;
     private final long maxWaitTicks;
@@ -119,6 +122,7 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     private volatile Map<String, Failure> failures = Map.of();
     private ClusterView view = ClusterView.EMPTY;
     private long ticks;
+    private long lastCutOffTick = -1;
 
     /**
      * Creates a detector without peers.
@@ -230,16 +234,18 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     private void probe(Peer peer) {
         if (!peer.isProbing && peer.node.bus().port() != 0) {
             peer.isProbing = true;
-            transport.probe(peer.node, error -> onProbed(peer, error));
+            long start = ticks;
+            transport.probe(peer.node, error -> onProbed(peer, start, error));
         }
     }
 
-    private void onProbed(Peer peer, Optional<String> error) {
+    private void onProbed(Peer peer, long startTick, Optional<String> error) {
         peer.isProbing = false;
         if (peers.get(peer.node.id()) != peer) {
             return;
         }
         peer.failure = error.map(text -> new Failure(peer.node.bus(), text)).orElse(null);
+        peer.attemptTick = startTick;
         if (error.isEmpty()) {
             peer.failingTicks = 0;
             Outage ended = outages.remove(peer.node.id());
@@ -261,7 +267,10 @@ public final class FailureDetector implements ClusterRegistry.Listener {
             return;
         }
         Outage known = outages.get(id);
-        outages.put(id, new Outage(failure, known == null ? ticks - peer.failingTicks : known.firstTick, ticks));
+        outages.put(
+                id,
+                new Outage(
+                        failure, known == null ? ticks - peer.failingTicks : known.firstTick, ticks, peer.attemptTick));
         if (known == null) {
             LOG.warn(
                     "Cannot connect to node {} at {}; check its machine, the network and its advertised-bus",
@@ -279,19 +288,27 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     private void publish() {
         failures = outages.entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, outage -> outage.getValue().failure));
+        if (isCutOff()) {
+            lastCutOffTick = ticks;
+        }
         NodeInfo self = view.nodes().get(nodeId);
         if (self != null) {
-            Set<String> reported = new HashSet<>(failures.keySet());
-            if (isCutOff()) {
-                reported.retainAll(self.unreachable());
-            }
+            Set<String> reported = new HashSet<>();
+            outages.forEach((node, outage) -> {
+                if (outage.attemptTick > lastCutOffTick || self.unreachable().contains(node)) {
+                    reported.add(node);
+                }
+            });
             if (!reported.equals(self.unreachable())) {
                 transport.report(reported);
             }
         }
     }
 
-    /** Such a node adds no reports. Otherwise a fault that all nodes share would evict the node that they notice first. */
+    /**
+     * Returns whether this node has no session, or cannot reach half of the cluster. Attempts from that time prove nothing: a
+     * shared fault would otherwise evict the node whose outage the others notice first, or whose return they notice last.
+     */
     private boolean isCutOff() {
         long failing = peers.values().stream()
                 .filter(peer -> peer.failure != null || peer.failingTicks >= FAILING_TICKS / 2)

@@ -299,7 +299,7 @@ public final class ZooKeeperRegistry implements ClusterRegistry, AutoCloseable {
         }
         if (ownSessions.contains(owner)) {
             // ZooKeeper restarts the timeout of all sessions after an outage, also of those that were abandoned.
-            source.evictor().evict(self.id(), owner, () -> {});
+            source.evictor().evict(self.id(), owner, () -> execute(source.registrar()::registerOnce));
         } else if (registered.isDone()) {
             replaced.complete(null);
         }

@@ -199,6 +199,20 @@ final class FailureDetectorTest {
         assertThat(view().unreachable()).isEmpty();
     }
 
+    /** The attempts to connect to one node were sent just before the network returned. */
+    @Test
+    void keepsNodeThatIsReachedLastAfterSharedFault() {
+        start(3);
+        links = (from, to) -> Link.REFUSING;
+        run(10);
+        links = (from, to) -> to.equals("n2") ? Link.SILENT : Link.REFUSING;
+        run(1);
+        links = (from, to) -> Link.UP;
+        run(3 * DETECTION_TICKS);
+
+        assertThat(evicted).isEmpty();
+    }
+
     @Test
     void hasNoVerdictDuringUpgrade() {
         start(3);

@@ -564,7 +564,7 @@ final class PartitionOwnershipManagerTest {
                     id, cluster.partitions, 0.5, () -> cluster.nowMillis, update -> post(() -> cluster.store(update)));
             manager = new PartitionOwnershipManager(id, cluster.partitions, this, this, this, ClusterSimulation.MOVES);
             gate = new RejoinGate(
-                    this, (millis, task) -> (cluster.graceTimers == null ? inbox : cluster.graceTimers).add(task));
+                    id, this, (millis, task) -> (cluster.graceTimers == null ? inbox : cluster.graceTimers).add(task));
         }
 
         @Override

@@ -191,6 +191,10 @@ public final class StoreConnection {
         }
     }
 
+    boolean isSilent() {
+        return checksWithoutResponse > 2;
+    }
+
     private void checkResponse() {
         isCheckScheduled = isAwaitingResponse && !closed;
         if (isCheckScheduled) {
@@ -198,7 +202,7 @@ public final class StoreConnection {
             if (++checksWithoutResponse == 2) {
                 // A read at the end of a segment has no response.
                 send(WireCommand.KeepAlive.INSTANCE);
-            } else if (checksWithoutResponse > 2 && !exchanges.isEmpty()) {
+            } else if (isSilent() && !exchanges.isEmpty()) {
                 silenceHandler.run();
             }
         }

@@ -342,13 +342,26 @@ public final class StoreConnectionPool {
 
     private void leaveIfReplaced(HostAndPort node, PooledConnection silent) {
         if (suspects.add(node)) {
-            controller.ownerOf(name(silent.segment)).onComplete(lookup -> {
+            controller.ownerOf(name(segmentOn(node, silent))).onComplete(lookup -> {
                 suspects.remove(node);
-                if (lookup.succeeded() && !lookup.result().equals(node)) {
+                boolean isSilent = !silent.connection.succeeded()
+                        || silent.connection.result().isSilent();
+                if (isSilent && lookup.succeeded() && !lookup.result().equals(node)) {
                     leave(node, silent);
                 }
             });
         }
+    }
+
+    /** Avoids a segment that is known to have moved, because its new owner would say nothing about the node. */
+    private String segmentOn(HostAndPort node, PooledConnection silent) {
+        return node.equals(owners.get(silent.segment))
+                ? silent.segment
+                : owners.entrySet().stream()
+                        .filter(owner -> owner.getValue().equals(node))
+                        .map(Map.Entry::getKey)
+                        .findAny()
+                        .orElse(silent.segment);
     }
 
     /** @param silent a connection to the node, which may have been retired from the pool */

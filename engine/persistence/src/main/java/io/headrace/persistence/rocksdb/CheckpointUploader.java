@@ -156,6 +156,10 @@ final class CheckpointUploader {
         return found;
     }
 
+    Set<String> storedChunks() {
+        return Set.copyOf(chunks.list(prefix));
+    }
+
     long highestEpoch() {
         return chunks.list(prefix).stream()
                 .map(chunk -> CHUNK_NAME.matcher(chunk.substring(prefix.length())))

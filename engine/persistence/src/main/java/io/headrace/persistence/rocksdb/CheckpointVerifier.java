@@ -74,10 +74,11 @@ final class CheckpointVerifier {
     /** Looks up the files of the known checkpoints without reading them. Must run in the upload queue. */
     void findMissingFiles() {
         try {
+            Set<String> stored = uploads.storedChunks();
             for (List<StoredFile> copies : uploads.neededCopies()) {
                 if (!closed.getAsBoolean()
                         && !lost.contains(copies.get(0))
-                        && copies.stream().noneMatch(chunks::exists)) {
+                        && copies.stream().map(StoredFile::chunk).noneMatch(stored::contains)) {
                     markLost(copies.get(0));
                 }
             }

@@ -64,6 +64,9 @@ final class LocalCheckpointCache {
     private final @Nullable Path root;
     private final Map<Checkpoint, Entry> entries = new ConcurrentHashMap<>();
 
+    /** The partitions whose entries are at best a fallback, because another node has taken a checkpoint since. */
+    private final Set<String> superseded = ConcurrentHashMap.newKeySet();
+
     /** @param root the directory of the cache, or null to cache nothing */
     LocalCheckpointCache(@Nullable Path root) {
         this.root = root;
@@ -93,6 +96,7 @@ final class LocalCheckpointCache {
     }
 
     private void put(Checkpoint checkpoint, Entry entry) {
+        superseded.remove(entry.partition);
         Entry previous = entries.put(checkpoint, entry);
         if (previous != null) {
             DatabaseDirectoryManager.delete(previous.directory);
@@ -100,12 +104,19 @@ final class LocalCheckpointCache {
     }
 
     @Nullable
-    Entry get(Checkpoint checkpoint) {
-        return entries.get(checkpoint);
+    Entry get(String partition, Checkpoint checkpoint) {
+        Entry entry = entries.get(checkpoint);
+        if (entry == null) {
+            superseded.add(partition);
+        }
+        return entry;
     }
 
     Set<String> partitions() {
-        return entries.values().stream().map(Entry::partition).collect(Collectors.toSet());
+        return entries.values().stream()
+                .map(Entry::partition)
+                .filter(partition -> !superseded.contains(partition))
+                .collect(Collectors.toSet());
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
@@ -29,6 +30,9 @@ import org.rocksdb.RocksDBException;
  * minutes.
  */
 final class RocksPartitionCheckpoints implements PartitionCheckpoints {
+    /** A stopping node has only a few seconds for its handovers. */
+    private static final long MAX_LOOKUP_MILLIS = 1_000;
+
     private final String partition;
 
     private final Loop loop;
@@ -173,7 +177,7 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
     }
 
     private @Nullable InitialState loadLocal(Checkpoint checkpoint) throws IOException {
-        LocalCheckpointCache.Entry cached = cache.get(checkpoint);
+        LocalCheckpointCache.Entry cached = cache.get(partition, checkpoint);
         ByteBuf snapshot = cached == null ? null : cached.readSnapshot().orElse(null);
         if (cached == null || snapshot == null) {
             return null;
@@ -364,13 +368,9 @@ final class RocksPartitionCheckpoints implements PartitionCheckpoints {
 
     @Override
     public void findMissingFiles(Runnable done) {
-        uploadQueue.execute(() -> {
-            try {
-                verifier.findMissingFiles();
-            } finally {
-                runOnLoop(done);
-            }
-        });
+        var unused = CompletableFuture.runAsync(verifier::findMissingFiles, uploadQueue::execute)
+                .orTimeout(MAX_LOOKUP_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete((result, cause) -> runOnLoop(done));
     }
 
     @Override

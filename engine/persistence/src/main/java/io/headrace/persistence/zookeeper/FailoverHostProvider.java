@@ -22,11 +22,17 @@ import org.apache.zookeeper.client.StaticHostProvider;
  */
 final class FailoverHostProvider implements HostProvider {
     private static final int PROBE_TIMEOUT_MILLIS = 100;
+
+    /** An election is over by then, so the only server that serves may be a distant one. */
+    private static final long LONG_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int LONG_PROBE_TIMEOUT_MILLIS = 1_000;
     private static final long PAUSE_STEP_MILLIS = 20;
     private static final long MAX_PAUSE_MILLIS = 500;
 
     private final StaticHostProvider servers;
     private long pauseMillis;
+    private long firstAttemptNanos;
 
     FailoverHostProvider(String connectString) {
         servers = new StaticHostProvider(new ConnectStringParser(connectString).getServerAddresses());
@@ -52,6 +58,9 @@ final class FailoverHostProvider implements HostProvider {
     public InetSocketAddress next(long spinDelay) {
         // Disables the client's random pause of up to one second.
         write(Thread.currentThread(), "isFirstConnect", true);
+        if (pauseMillis == 0) {
+            firstAttemptNanos = System.nanoTime();
+        }
         try {
             TimeUnit.MILLISECONDS.sleep(pauseMillis);
         } catch (InterruptedException e) {
@@ -68,9 +77,10 @@ final class FailoverHostProvider implements HostProvider {
         return servers.next(0);
     }
 
-    private static boolean acceptsConnection(InetSocketAddress server) {
+    private boolean acceptsConnection(InetSocketAddress server) {
+        boolean isLongOutage = System.nanoTime() - firstAttemptNanos > LONG_OUTAGE_NANOS;
         try (Socket socket = new Socket()) {
-            socket.connect(server, PROBE_TIMEOUT_MILLIS);
+            socket.connect(server, isLongOutage ? LONG_PROBE_TIMEOUT_MILLIS : PROBE_TIMEOUT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;
@@ -81,7 +91,7 @@ final class FailoverHostProvider implements HostProvider {
     @Override
     public void onConnected() {
         servers.onConnected();
-        pauseMillis = PAUSE_STEP_MILLIS;
+        pauseMillis = 0;
         setTimeouts(read(Thread.currentThread(), "this$0"));
     }
 

@@ -123,6 +123,7 @@ final class LocalCheckpointCacheTest {
         assertThatThrownBy(
                         () -> owner.restore(new Checkpoint(checkpoint.location().replace("/1-", "/2-"), 10)))
                 .hasMessageContaining("corrupt or missing");
+        assertThat(owner.store.cachedPartitions()).isEmpty();
     }
 
     @ParameterizedTest
