@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBuf;
 /**
  * Searches one event for other {@linkplain EventFrames events}, in linear time and constant memory. An event that was
  * stored incompletely contains the events that were appended after it. Its header can be incomplete too, so a nested
- * header may start at its second byte. Not thread-safe.
+ * header may start at its second byte, or even in the previous event. Not thread-safe.
  */
 public final class NestedEventScanner {
     /** The kind of nested event to report. */
@@ -15,10 +15,10 @@ public final class NestedEventScanner {
         /** Reports nothing. */
         NONE,
 
-        /** Reports a header that is followed by a record's footer, which is rare in other data. */
+        /** Reports the footer of another record, which is rare in other data. */
         RECORDS,
 
-        /** Reports every header of an event that would fit. This misses no event, but binary data often matches. */
+        /** Reports every header of an event that would fit. Binary data often matches. */
         EVENTS
     }
 
@@ -31,7 +31,6 @@ public final class NestedEventScanner {
     private long window;
 
     private int beforeWindow;
-    private boolean hasRecordHeader;
     private boolean hasHeaderOfLastRecord;
 
     /** @param length the payload length from the event's header, in bytes */
@@ -65,15 +64,12 @@ public final class NestedEventScanner {
 
     private boolean matches() {
         if (window >= 0 && window <= remaining) {
-            if (window >= RecordTrailer.MIN_BYTES) {
-                hasRecordHeader = true;
-                hasHeaderOfLastRecord |= window == remaining;
-            }
+            hasHeaderOfLastRecord |= window == remaining && window >= RecordTrailer.MIN_BYTES;
             return search == Search.EVENTS;
         }
         // A footer at the end normally belongs to the event itself.
         return search == Search.RECORDS
                 && RecordTrailer.isFooter(beforeWindow, (int) window)
-                && (remaining > 0 ? hasRecordHeader : hasHeaderOfLastRecord);
+                && (remaining > 0 || hasHeaderOfLastRecord);
     }
 }

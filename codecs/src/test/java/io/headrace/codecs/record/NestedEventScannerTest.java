@@ -19,18 +19,18 @@ final class NestedEventScannerTest {
     private final SplittableRandom random = new SplittableRandom(1);
 
     @Test
-    void findsOnlyWholeRecords() {
+    void findsFooterOfAnotherRecord() {
         ByteBuf value = Unpooled.buffer().writeBytes(text(3));
         EventFrames.write(value, text(2), trailer());
         int end = value.writerIndex();
         value.writeBytes(text(3));
-        for (int from = 0; from <= end; from++) {
+        for (int from = 0; from <= end - RecordTrailer.FOOTER_BYTES; from++) {
             for (int to = from; to <= value.writerIndex(); to++) {
                 ByteBuf event = Unpooled.buffer();
                 EventFrames.write(event, value.slice(from, to - from));
                 assertThat(finds(Search.RECORDS, event))
                         .as("%d to %d", from, to)
-                        .isEqualTo(from <= 3 && to >= end);
+                        .isEqualTo(to > end || (from <= 3 && to == end));
             }
         }
     }

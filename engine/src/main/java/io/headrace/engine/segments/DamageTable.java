@@ -135,6 +135,22 @@ public final class DamageTable {
         turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
     }
 
+    /** Returns the invalid events of a segment at the offsets that they will have once it is merged into another. */
+    List<DamagedRange> invalidEventsAfterMerge(Segment source, Segment target) {
+        long shift = target.length - source.startOffset;
+        return overlapping(source.id, 0, Long.MAX_VALUE).stream()
+                .filter(DamagedRange::isInvalidEvent)
+                .map(range -> new DamagedRange(
+                        target.id,
+                        target.name,
+                        range.from() + shift,
+                        range.to() + shift,
+                        range.resumeOffset() + shift,
+                        range.skipped(),
+                        range.cause()))
+                .toList();
+    }
+
     void clearInvalidEvents(
             Segment segment,
             SegmentCommand.ClearInvalidEvents command,

@@ -23,6 +23,12 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
     /** Listeners number their connections from 1. */
     private static final long NO_CONNECTION = 0;
 
+    /**
+     * A few zeros and the start of the next append form an empty event. The rest of that append's header and its first bytes
+     * then read as a header of at least this length, whose event contains the append's value but not its header.
+     */
+    private static final long MIN_SHIFTED_LENGTH = 1 << Byte.SIZE;
+
     private final WalkEvents range;
     private final long boundary;
     private final ReplyTo<? super SegmentReply> replyTo;
@@ -117,6 +123,16 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
     private EventsWalked walk() {
         while (offset < range.until() && (scanner != null || bytes.readableBytes() >= EventFrames.HEADER_BYTES)) {
             if (scanner == null) {
+                if (range.search() == Search.EVENTS && isEmptyEventBeforeAnother()) {
+                    if (bytes.readableBytes() < 2 * EventFrames.HEADER_BYTES) {
+                        break;
+                    }
+                    long next = bytes.getLong(bytes.readerIndex() + EventFrames.HEADER_BYTES);
+                    long nextEnd = offset + 2 * EventFrames.HEADER_BYTES + next;
+                    if (next >= MIN_SHIFTED_LENGTH && EventFrames.isHeader(next) && nextEnd <= boundary) {
+                        return EventsWalked.invalid(offset, nextEnd);
+                    }
+                }
                 long length = bytes.readLong();
                 end = offset + EventFrames.HEADER_BYTES + length;
                 if (!EventFrames.isHeader(length) || end > boundary) {
@@ -143,5 +159,9 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
             offset = end;
         }
         return EventsWalked.at(offset, offset == range.until() ? Outcome.FINISHED : Outcome.MORE);
+    }
+
+    private boolean isEmptyEventBeforeAnother() {
+        return bytes.getLong(bytes.readerIndex()) == 0 && offset + 2 * EventFrames.HEADER_BYTES <= boundary;
     }
 }

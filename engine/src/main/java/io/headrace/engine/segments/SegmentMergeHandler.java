@@ -167,7 +167,9 @@ final class SegmentMergeHandler {
 
     private void move(Segment target, Segment source, Turn<SegmentCommand, SegmentReply> turn) {
         long from = target.length;
+        List<DamagedRange> invalidEvents = state.damage().invalidEventsAfterMerge(source, target);
         new SegmentRecord.Merge(target.id, turn.now(), source.id).logTo(turn);
+        invalidEvents.forEach(range -> new TierRecord.DamageRecorded(range).logTo(turn));
         loads.recordMerge(target, source, turn);
         if (target.length > from) {
             SegmentBindings bindings = SegmentBindings.of(target);

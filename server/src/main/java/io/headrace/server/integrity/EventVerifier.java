@@ -34,6 +34,15 @@ public final class EventVerifier {
         }
     }
 
+    /**
+     * The segments to walk. Transactions must be walked first: a commit keeps their marks, and the pass over the streams covers
+     * those that committed too early.
+     *
+     * @param namedStreams the streams that the operator has named, as {@code scope/stream}, each with its search
+     * @param isTransactions selects the segments of open transactions instead of those of the streams
+     */
+    record Selection(Map<String, Search> namedStreams, boolean isTransactions) {}
+
     private final ChunkVerificationClient segments;
     private final PartitionRouter<StreamCommand, StreamReply> streams;
 
@@ -46,22 +55,21 @@ public final class EventVerifier {
         return streams.featureLevel().supports(FeatureLevel.V0_5);
     }
 
-    /** @param namedStreams the streams that the operator has named, as {@code scope/stream}, each with its search */
-    Future<Position> step(String partition, Position from, Map<String, Search> namedStreams) {
+    Future<Position> step(String partition, Position from, Selection selection) {
         if (from.segmentId == 0) {
             return segments.verify(partition, 0, 0).map(first -> Position.of(first.segmentId(), 0));
         }
         if (!from.segment.isEmpty()) {
-            return walk(from, namedStreams);
+            return walk(from, selection);
         }
-        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), namedStreams)
+        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), selection)
                 .compose(isChecked -> isChecked
-                        ? walk(new Position(from.segmentId, from.offset, listed.name(), listed.nextId()), namedStreams)
+                        ? walk(new Position(from.segmentId, from.offset, listed.name(), listed.nextId()), selection)
                         : Future.succeededFuture(Position.of(listed.nextId(), 0))));
     }
 
-    private Future<Position> walk(Position from, Map<String, Search> namedStreams) {
-        Search search = namedStreams.getOrDefault(
+    private Future<Position> walk(Position from, Selection selection) {
+        Search search = selection.namedStreams.getOrDefault(
                 SegmentName.parse(from.segment).orElseThrow().scopedStream(), Search.NONE);
         Future<Position> nextSegment = Future.succeededFuture(Position.of(from.nextId, 0));
         return segments.submit(
@@ -85,12 +93,14 @@ public final class EventVerifier {
                         : Future.failedFuture(cause));
     }
 
-    private Future<Boolean> holdsEvents(String segment, Map<String, Search> namedStreams) {
+    private Future<Boolean> holdsEvents(String segment, Selection selection) {
         SegmentName name = SegmentName.parse(segment).orElse(null);
-        if (name == null || SegmentName.parent(segment).isPresent()) {
+        if (name == null
+                || SegmentName.isTransientSegment(segment)
+                || SegmentName.isTransactionSegment(segment) != selection.isTransactions) {
             return Future.succeededFuture(false);
         }
-        if (namedStreams.containsKey(name.scopedStream())) {
+        if (selection.namedStreams.containsKey(name.scopedStream())) {
             return Future.succeededFuture(true);
         }
         Promise<Boolean> result = Promise.promise();

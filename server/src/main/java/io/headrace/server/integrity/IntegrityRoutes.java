@@ -20,7 +20,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -118,22 +117,24 @@ public final class IntegrityRoutes {
     }
 
     private void verifyEvents(RoutingContext request) {
-        JsonBody body =
-                JsonBody.parse(request.body().asString()).allowOnly(Set.of("segmentId", "offset", "streams", "strict"));
+        JsonBody body = JsonBody.parse(request.body().asString())
+                .allowOnly(Set.of("segmentId", "offset", "streams", "strict", "transactions"));
         Search search = body.flag("strict") ? Search.EVENTS : Search.RECORDS;
         verifyEventsFrom(
                 request,
                 EventVerifier.Position.of(
                         body.number("segmentId", 0, Long.MAX_VALUE - 1), body.number("offset", 0, Long.MAX_VALUE - 1)),
-                body.texts("streams").stream().collect(Collectors.toMap(name -> name, name -> search)),
+                new EventVerifier.Selection(
+                        body.texts("streams").stream().collect(Collectors.toMap(name -> name, name -> search)),
+                        body.flag("transactions")),
                 System.nanoTime());
     }
 
     private void verifyEventsFrom(
-            RoutingContext request, EventVerifier.Position from, Map<String, Search> streams, long startNanos) {
-        onLoop(request, events.step(request.pathParam("partition"), from, streams), next -> {
+            RoutingContext request, EventVerifier.Position from, EventVerifier.Selection selection, long startNanos) {
+        onLoop(request, events.step(request.pathParam("partition"), from, selection), next -> {
             if (next.segmentId() != 0 && System.nanoTime() - startNanos < REQUEST_NANOS) {
-                verifyEventsFrom(request, next, streams, startNanos);
+                verifyEventsFrom(request, next, selection, startNanos);
             } else {
                 HttpResponses.json(
                         request.request(), 200, JsonObject.of("segmentId", next.segmentId(), "offset", next.offset()));

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +10,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.AppendCommand;
 import io.headrace.codecs.wire.EventFrames;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the commands that find, skip and prevent invalid events. */
 final class InvalidEventsTest extends CommandTest {
@@ -85,6 +88,49 @@ final class InvalidEventsTest extends CommandTest {
         assertReportsAndSkips(stream, enclosesRecord ? "" : " --strict", end);
     }
 
+    /** The next event's first zero completes an empty event, and the rest of its header starts another event. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void reportsAndSkipsEventThatStartsInsideAnother(boolean isRecord) {
+        String stream = createStream("t", 1, "before");
+        ByteBuf events = Unpooled.buffer().writeZero(7);
+        EventFrames.write(events, "secret".getBytes(UTF_8), isRecord ? trailer("bob") : new byte[0]);
+        int end = 2 * EventFrames.HEADER_BYTES + (int) events.getLong(EventFrames.HEADER_BYTES);
+        byte[] trailer = trailer("ann");
+        events.writeCharSequence("x".repeat(end - events.writerIndex() - trailer.length), UTF_8);
+        EventFrames.write(events.writeBytes(trailer), "after".getBytes(UTF_8));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.byteWriter(StreamName.of(stream)).write(events.nioBuffer()).blockingAwait();
+        }
+
+        assertThat(run("verify --events " + stream + (isRecord ? "" : " --strict"))
+                        .exitCode())
+                .isOne();
+        ok("damage skip " + stream);
+        assertThat(ok("read " + stream).out().lines().filter(line -> !line.isEmpty()))
+                .containsExactly("before", "after");
+    }
+
+    /** An earlier version accepted the transaction's bytes, which would enclose the events after its commit. */
+    @Test
+    void keepsInvalidEventOfOpenTransactionMarkedAfterCommit() throws IOException {
+        String stream = createStream("t", 1, "before");
+        String id = ok("transaction begin " + stream).out().strip();
+        String segment = SegmentName.transactionSegment(stream + "/0.#epoch.0", UUID.fromString(id));
+        UUID writer = UUID.randomUUID();
+        send(
+                new AppendCommand.SetupAppend(2, writer, segment, ""),
+                new AppendCommand.ConditionalBlockEnd(writer, 1, 0, Unpooled.copyLong(13), 3));
+
+        assertThat(run("verify --events " + stream).out()).contains(segment);
+        ok("transaction commit " + stream + " " + id);
+        eventually(() -> ok("damage list").out().contains(stream + "/0.#epoch.0 "));
+        ok("after\n", "write", stream);
+        assertThat(fails("read " + stream)).contains("offsets 14 to 22");
+        ok("damage skip " + stream);
+        assertThat(ok("read " + stream).out().lines()).containsExactly("before", "after");
+    }
+
     /** A large event has no indexed boundary inside, like old data whose index has been reduced. */
     @Test
     @Tag("long")
@@ -135,7 +181,7 @@ final class InvalidEventsTest extends CommandTest {
     }
 
     private static byte[] trailer(String key) {
-        return new RecordTrailer(false, 1, UTF_8.encode(key), List.of()).encode();
+        return new RecordTrailer(false, 1_800_000_012_345L, UTF_8.encode(key), List.of()).encode();
     }
 
     @Test
@@ -197,12 +243,20 @@ final class InvalidEventsTest extends CommandTest {
         String stream = scope + "/t";
         String segment = stream + "/0.#epoch.0";
         UUID writer = UUID.randomUUID();
+        send(
+                new SegmentRequest.CreateSegment(1, segment, 0, 0, "", 0),
+                new AppendCommand.SetupAppend(2, writer, segment, ""),
+                new AppendCommand.ConditionalBlockEnd(writer, 1, 0, Unpooled.copyLong(100), 3));
+        ok("scope create " + scope);
+        ok("stream create " + stream + " --format records");
+
+        return stream;
+    }
+
+    private void send(WireCommand... commands) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.storePort())) {
             DataInputStream in = new DataInputStream(socket.getInputStream());
-            for (WireCommand command : List.of(
-                    new SegmentRequest.CreateSegment(1, segment, 0, 0, "", 0),
-                    new AppendCommand.SetupAppend(2, writer, segment, ""),
-                    new AppendCommand.ConditionalBlockEnd(writer, 1, 0, Unpooled.copyLong(100), 3))) {
+            for (WireCommand command : commands) {
                 ByteBuf frame = Unpooled.buffer();
                 WireEncoder.encode(command, frame);
                 socket.getOutputStream().write(ByteBufUtil.getBytes(frame));
@@ -210,10 +264,6 @@ final class InvalidEventsTest extends CommandTest {
                 in.skipNBytes(in.readInt());
             }
         }
-        ok("scope create " + scope);
-        ok("stream create " + stream + " --format records");
-
-        return stream;
     }
 
     @Test

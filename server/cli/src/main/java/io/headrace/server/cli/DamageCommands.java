@@ -94,15 +94,21 @@ final class DamageCommands {
             throws InterruptedException {
         List<String> failures = new ArrayList<>();
         CliHttpClient http = connection.http();
-        for (String segment : fetchAllRanges(http, failures).stream()
+        List<String> segments = fetchAllRanges(http, failures).stream()
                 .map(range -> range.getString("segment"))
                 .filter(name -> name.startsWith(stream + "/"))
                 .distinct()
-                .toList()) {
+                .toList();
+        for (String segment : segments) {
             http.call(ROUTES + "/clear", JsonObject.of("segment", segment));
         }
         failIfIncomplete(failures);
-        list(connection);
+        connection
+                .printer()
+                .printResult(
+                        new OutputRow().with("stream", stream.toString()).with("segments", segments.size()),
+                        "Readers of " + stream
+                                + " now receive its invalid events again, including any events of others inside them");
     }
 
     /**

@@ -58,9 +58,14 @@ final class StorageVerification {
         JsonObject partitions = verification.http.call(DamageCommands.ROUTES, null);
         verification.forEach(partitions.getJsonArray("segments"), verification::measure);
         if (namedStreams != null && partitions.getBoolean("verifiesEvents", false)) {
-            verification.forEach(
-                    partitions.getJsonArray("segments"),
-                    partition -> verification.verifyEvents(partition, namedStreams, isStrict));
+            JsonObject selection = JsonObject.of("streams", new JsonArray(namedStreams), "strict", isStrict);
+            // Transactions come first, so that none can escape by committing meanwhile.
+            for (boolean isTransactions : List.of(true, false)) {
+                selection.put("transactions", isTransactions);
+                verification.forEach(
+                        partitions.getJsonArray("segments"),
+                        partition -> verification.verifyEvents(partition, selection));
+            }
         } else if (namedStreams != null && !namedStreams.isEmpty()) {
             throw CommandException.failed("--events requires version 0.5 on all nodes; complete the upgrade");
         }
@@ -97,14 +102,10 @@ final class StorageVerification {
         totalBytes += call(partition, "damage", null).getLong("chunkBytes");
     }
 
-    private void verifyEvents(String partition, List<String> namedStreams, boolean isStrict)
-            throws InterruptedException {
+    private void verifyEvents(String partition, JsonObject selection) throws InterruptedException {
         JsonObject position = JsonObject.of("segmentId", 0, "offset", 0);
         do {
-            position = call(
-                    partition,
-                    "events",
-                    position.put("streams", new JsonArray(namedStreams)).put("strict", isStrict));
+            position = call(partition, "events", position.mergeIn(selection));
         } while (position.getLong("segmentId") != 0);
     }
 
@@ -158,8 +159,8 @@ final class StorageVerification {
                 .mapToLong(range -> range.getLong("to") - range.getLong("from"))
                 .sum();
         if (damagedBytes > listedBytes || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
-            throw CommandException.failed("data is corrupt or missing; restore the files from a backup, or see headrace"
-                    + " damage skip --help");
+            throw CommandException.failed(
+                    "data is corrupt, missing or invalid; restore corrupt and missing files from a backup, or see headrace damage skip --help");
         }
         if (lostFiles > 0) {
             throw CommandException.failed(
