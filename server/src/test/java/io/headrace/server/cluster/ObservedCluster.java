@@ -20,7 +20,6 @@ import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterNetwork;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
-import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.process.TestMember;
 import io.headrace.testkit.process.TestMember.Kind;
 import io.headrace.verticles.cluster.ClusterMetadata;
@@ -167,29 +166,25 @@ final class ObservedCluster extends ProcessCluster {
     }
 
     /**
-     * Suspends all nodes during an action and until their sessions expire. Every partition is then recovered, with empty caches.
-     * Nodes that share their processes with ZooKeeper are killed instead.
+     * Suspends all nodes during an action, and then restarts those that it has not killed. Every partition is thus recovered from
+     * the bookies and long-term storage. A node that merely lost its session would keep its state.
      */
     void failOverAfter(Work action) throws Exception {
         for (TestMember node : members(Kind.NODE)) {
             process(node).signal("STOP");
         }
         action.run();
-        if (layout().grouping() == ClusterLayout.Grouping.MACHINES) {
-            nodes().forEach(ServerProcess::kill);
-            start(members(Kind.NODE));
-            return;
-        }
-        awaitView("all sessions have expired", view -> view.nodes().isEmpty());
         List<TestMember> survivors = members(Kind.NODE).stream()
                 .filter(node -> process(node).isAlive())
                 .toList();
         for (TestMember node : survivors) {
-            process(node).signal("CONT");
+            process(node).kill();
+            Path checkpoints = dataDirectory(node).resolve("rows/checkpoints");
+            if (Files.exists(checkpoints)) {
+                DirectoryTrees.delete(checkpoints);
+            }
         }
-        for (TestMember node : survivors) {
-            awaitServing(node);
-        }
+        start(survivors);
     }
 
     /** Waits until all ledgers have their replicas, no problem is reported and no move is pending. */

@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Collection;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.apache.commons.lang3.reflect.FieldUtils;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.StaticHostProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Returns a client to service as soon as an election has ended. By default, a client leaves a silent server after two thirds
@@ -18,7 +20,8 @@ import org.apache.zookeeper.client.StaticHostProvider;
  * machine. This provider leaves earlier, pauses briefly, skips servers that accept no connection, and keeps the session
  * during an election, which restarts its timeout on the servers.
  *
- * <p>The client's timeouts and pauses are not configurable, so they are set by reflection. Called on the client's send thread.
+ * <p>The client's timeouts and pauses are not configurable, so they are set by reflection. The client calls {@link #next} on its
+ * send thread, and {@link #onConnected} on a Netty thread if it uses TLS.
  */
 final class FailoverHostProvider implements HostProvider {
     private static final int PROBE_TIMEOUT_MILLIS = 100;
@@ -31,7 +34,8 @@ final class FailoverHostProvider implements HostProvider {
     private static final long MAX_PAUSE_MILLIS = 500;
 
     private final StaticHostProvider servers;
-    private long pauseMillis;
+    private volatile @Nullable Object connection;
+    private volatile long pauseMillis;
     private long firstAttemptNanos;
 
     FailoverHostProvider(String connectString) {
@@ -40,9 +44,10 @@ final class FailoverHostProvider implements HostProvider {
 
     /** Replaces the provider of a connected client whose constructor accepts none. */
     void installIn(ZooKeeper client) {
-        Object connection = read(client, "cnxn");
-        write(connection, "hostProvider", this);
-        setTimeouts(connection);
+        Object target = read(client, "cnxn");
+        connection = target;
+        write(target, "hostProvider", this);
+        setTimeouts(target);
     }
 
     /**
@@ -56,6 +61,7 @@ final class FailoverHostProvider implements HostProvider {
 
     @Override
     public InetSocketAddress next(long spinDelay) {
+        connection = read(Thread.currentThread(), "this$0");
         // Disables the client's random pause of up to one second.
         write(Thread.currentThread(), "isFirstConnect", true);
         if (pauseMillis == 0) {
@@ -92,14 +98,14 @@ final class FailoverHostProvider implements HostProvider {
     public void onConnected() {
         servers.onConnected();
         pauseMillis = 0;
-        setTimeouts(read(Thread.currentThread(), "this$0"));
+        setTimeouts(Objects.requireNonNull(connection));
     }
 
-    private void setTimeouts(Object connection) {
+    private void setTimeouts(Object target) {
         if (size() > 1) {
-            int sessionMillis = (int) read(connection, "negotiatedSessionTimeout");
-            write(connection, "readTimeout", sessionMillis / 2);
-            write(connection, "expirationTimeout", 2 * sessionMillis);
+            int sessionMillis = (int) read(target, "negotiatedSessionTimeout");
+            write(target, "readTimeout", sessionMillis / 2);
+            write(target, "expirationTimeout", 2 * sessionMillis);
         }
     }
 

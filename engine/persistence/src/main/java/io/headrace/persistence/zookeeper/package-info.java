@@ -2,7 +2,7 @@
 
 /**
  * Creates Headrace's ZooKeeper clients, so that all of them leave a lost server equally fast. {@code FailoverHostProvider}
- * runs on each client's send thread, and depends on private fields; review it when upgrading ZooKeeper.
+ * runs on each client's threads, and depends on private fields; review it when upgrading ZooKeeper.
  */
 @NullMarked
 package io.headrace.persistence.zookeeper;
