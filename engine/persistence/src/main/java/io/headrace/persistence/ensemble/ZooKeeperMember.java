@@ -79,6 +79,9 @@ public final class ZooKeeperMember {
         properties.setProperty("tickTime", Integer.toString(TICK_MILLIS));
         properties.setProperty("initLimit", Integer.toString(INIT_MILLIS / TICK_MILLIS));
         properties.setProperty("syncLimit", Integer.toString(SYNC_MILLIS / TICK_MILLIS));
+        // A server that can send but not receive can win an election. By default, the others try to reach it until the
+        // init limit.
+        properties.setProperty("connectToLearnerMasterLimit", Integer.toString(SYNC_MILLIS / TICK_MILLIS));
         properties.setProperty("minSessionTimeout", Integer.toString(MIN_SESSION_MILLIS));
         properties.setProperty("maxSessionTimeout", Integer.toString(MAX_SESSION_MILLIS));
         properties.setProperty("dataDir", directory.toString());
