@@ -47,8 +47,8 @@ public final class NestedEventScanner {
      */
     public boolean scan(ByteBuf bytes) {
         while (remaining > 0 && bytes.isReadable()) {
-            beforeWindow = beforeWindow << Byte.SIZE | (int) (window >>> Long.SIZE - Byte.SIZE);
-            window = window << Byte.SIZE | bytes.readUnsignedByte();
+            beforeWindow = (beforeWindow << Byte.SIZE) | (int) (window >>> (Long.SIZE - Byte.SIZE));
+            window = (window << Byte.SIZE) | bytes.readUnsignedByte();
             remaining--;
             if (matches()) {
                 return true;
