@@ -7,13 +7,14 @@
  *
  * <p><b>Safety does not depend on this package:</b> it relies on log fencing and compare-and-set. A stale owner is
  * fenced when it writes, and its responses are held until a frame is committed. A node that cannot reach ZooKeeper
- * within the session timeout drops all its partitions, so that clients do not wait for it indefinitely.
+ * within the session timeout suspends its partitions, so that clients do not wait for it indefinitely. {@link RejoinGate}
+ * lets it resume them if the outage affected all nodes.
  *
  * <ul>
  *   <li><b>Membership</b>: each live node has an ephemeral znode. A node that restarts after being killed closes its
  *       previous session, so that other nodes need not wait for the timeout.
- *   <li><b>Failure detection</b> ({@link FailureDetector}): nodes ping each other over the event bus, and evict a node
- *       whose process is gone. A controller directs clients only to owners that respond.
+ *   <li><b>Failure detection</b> ({@link FailureDetector}): each node registers the nodes that it cannot connect to.
+ *       A node that a majority lists is evicted, and receives no partitions. A controller directs clients only to owners that respond.
  *   <li><b>Assignment</b>: {@link Placement} makes the first {@link PartitionAssignment} by hashing. Every node adapts
  *       the stored assignment to the live nodes ({@link AssignmentPlanner}), and one node stores the result
  *       ({@link AssignmentCoordinator}). A failover therefore needs no coordinator and moves no healthy partition.
@@ -25,7 +26,7 @@
  *   <li><b>Handover</b>: the partition is first drained while it keeps serving. If checkpoint storage fails, the
  *       partition stays on its node for as long as that node runs, because the next owner could not read its state
  *       either. If only the local disk fails, the partition moves without a checkpoint.
- *   <li><b>Local disk failures</b> can prevent a node from opening a partition. The node then marks the partition as
+ *   <li><b>Local disk failures</b> and corrupt checkpoints can prevent a node from opening a partition. The node then marks the partition as
  *       rejected in ZooKeeper, and placement reassigns it without moving any other partition. A serving partition is not rejected for a full disk: if all disks fill up at the same rate, moving partitions would turn a partial outage into a
  *       total one. A partition that all nodes reject is retried on its preferred node, and every few minutes on other
  *       nodes.

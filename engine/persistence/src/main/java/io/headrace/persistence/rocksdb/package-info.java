@@ -32,7 +32,7 @@
  *
  * <p>Removed rows stay in table files and checkpoints until RocksDB compacts them. {@code CheckpointEraser} forces that.
  *
- * <p>A cluster node also keeps the latest checkpoint on its own disk ({@code LocalCheckpointCache}), and prefers that copy.
+ * <p>A cluster node also keeps the latest checkpoint on its own disk ({@code LocalCheckpointCache}), also across restarts, and prefers that copy.
  * A standalone server does the reverse: its checkpoints are in its data directory, so that it needs no other storage to start
  * or to truncate its journal, and {@code CheckpointReplicator} copies them to long-term storage for a rebuild.
  *
