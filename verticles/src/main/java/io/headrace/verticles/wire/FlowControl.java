@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * flight. Confined to the socket's event loop, except for the thread-safe {@link #unsent} budget.
  */
 final class FlowControl {
-    /** Keep-alive interval for paused connections. Clients suspect a server that sends nothing for a second. */
-    static final long KEEP_ALIVE_MILLIS = 500;
+    /** Keep-alive interval for paused connections. Clients disconnect from a server that sends nothing. */
+    static final long KEEP_ALIVE_MILLIS = 3_000;
 
     /** Charged for each request. It exceeds the memory used, to limit the work that one owner can queue in partitions. */
     static final int REQUEST_OVERHEAD = 4 << 10;
