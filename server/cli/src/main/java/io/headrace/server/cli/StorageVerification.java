@@ -142,11 +142,18 @@ final class StorageVerification {
     void print(OutputPrinter printer) {
         printer.show(new OutputRow()
                 .withBytes("intactBytes", intactBytes)
-                .withBytes("damagedBytes", damagedBytes)
+                .withBytes("damagedBytes", Math.max(damagedBytes, listedBytes()))
                 .with("checkpointFiles", checkpointFiles)
                 .withJsonOnly("uncheckedPartitions", List.copyOf(failures.keySet()))
                 .with("damagedRanges", DamageCommands.rows(ranges))
                 .with("damagedCheckpointFiles", damagedFiles));
+    }
+
+    /** Includes invalid events, which have intact checksums. */
+    private long listedBytes() {
+        return ranges.stream()
+                .mapToLong(range -> range.getLong("to") - range.getLong("from"))
+                .sum();
     }
 
     /** @throws CommandException if a partition was not checked, or has damage that is neither repaired nor skipped */
@@ -155,10 +162,7 @@ final class StorageVerification {
                 .map(failure -> failure.getKey() + ": " + failure.getValue())
                 .toList());
         // A partition lists a limited number of ranges.
-        long listedBytes = ranges.stream()
-                .mapToLong(range -> range.getLong("to") - range.getLong("from"))
-                .sum();
-        if (damagedBytes > listedBytes || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
+        if (damagedBytes > listedBytes() || ranges.stream().anyMatch(range -> !range.getBoolean("skipped"))) {
             throw CommandException.failed(
                     "data is corrupt, missing or invalid; restore corrupt and missing files from a backup, or see headrace damage skip --help");
         }
