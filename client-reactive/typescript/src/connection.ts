@@ -4,6 +4,7 @@ import { Backoff } from './backoff.js'
 import { HeadraceError, isTransient, requireRange } from './errors.js'
 import type { Message } from './protocol.js'
 import { Session } from './session.js'
+import { SilenceDetector } from './silence.js'
 
 export interface ClientOptions {
   /**
@@ -24,6 +25,10 @@ export interface ClientOptions {
 /** A subscription, group reader or producer, which outlives sockets. */
 export interface Channel {
   readonly isProducer?: boolean
+  /** Returns whether the channel awaits acknowledgements from a gateway that has responded to it before. */
+  isWaiting?(): boolean
+  /** Returns whether abandoning a gateway that is only slow could make the channel fail. */
+  needsSocket?(): boolean
   /** Starts or resumes the work. Requests must use `id`, optionally followed by a dot and a suffix. */
   onStart(id: string): void
   onMessage(message: Message): void
@@ -36,6 +41,8 @@ export interface Channel {
 
 /** The number of consecutive retries of a channel after which another gateway is tried. */
 const RETRIES_PER_GATEWAY = 3
+
+const PING_ID = 'ping'
 
 const FATAL_STATUSES = [400, 403, 413]
 
@@ -56,6 +63,14 @@ export class Connection {
   readonly #channels = new Map<Channel, { id: string; backoff: Backoff }>()
   readonly #routes = new Map<string, Channel>()
   readonly #backoff = new Backoff()
+  readonly #silence = new SilenceDetector({
+    isWaiting: () => {
+      const channels = [...this.#channels.keys()]
+      return channels.some(channel => channel.isWaiting?.()) && !channels.some(channel => channel.needsSocket?.())
+    },
+    onPing: () => this.send({ op: 'ping', id: PING_ID }),
+    onSilent: () => this.reconnect(new HeadraceError(0, `${this.#urls[this.#gateway].host} is not responding`))
+  })
   #session?: Session
   #gateway = 0
   #lastId = 0
@@ -86,12 +101,18 @@ export class Connection {
     this.#unroute(channel)
     if (this.#channels.delete(channel) && this.#channels.size === 0) {
       this.#backoff.cancel()
+      this.#silence.stop()
       this.#session?.close()
     }
   }
 
   send(message: Message | string): void {
     this.#session?.send(typeof message === 'string' ? message : JSON.stringify(message))
+  }
+
+  /** Watches for a lost gateway while any channel is waiting. */
+  expectResponse(): void {
+    this.#silence.start()
   }
 
   /** Restarts a channel after an error response, or fails it if the error is permanent. */
@@ -114,6 +135,7 @@ export class Connection {
 
   /** Moves all channels to the next gateway, or fails them if a new socket would not help. */
   reconnect(error: HeadraceError): void {
+    this.#silence.stop()
     this.#session?.close()
     const isUnauthenticated = error.status === 401 && typeof this.#options.token !== 'function'
     if (isUnauthenticated || FATAL_STATUSES.includes(error.status)) {
@@ -147,6 +169,7 @@ export class Connection {
   }
 
   #route(message: Message): void {
+    this.#silence.onMessage(message)
     const channel = this.#routes.get(message.id?.split('.')[0])
     if (channel) {
       if (['events', 'event', 'changes', 'published'].includes(message.op)) {

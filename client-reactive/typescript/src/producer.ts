@@ -27,6 +27,9 @@ export const MAX_BATCH_EVENTS = 1000
 const MAX_BATCH_BYTES = 128 << 10
 const MAX_BATCHES_IN_FLIGHT = 8
 
+/** Half of the time for which a gateway keeps the writer of an idle producer. */
+const WRITER_IDLE_MILLIS = 20_000
+
 /** Space for the fields of a request other than its events. */
 export const REQUEST_OVERHEAD = 2048
 
@@ -84,11 +87,19 @@ export class Producer {
   #requestId?: string
   #format?: string
   #mayConflictWithItself = false
+  /** The time of the last successful response with the current request ID. */
+  #respondedAt?: number
   #isClosing = false
   #failure?: HeadraceError
 
   readonly #channel: Channel = {
     isProducer: true,
+    isWaiting: () => this.#inFlight > 0 && this.#respondedAt !== undefined,
+    // If a gateway has no writer for a late request, it opens one, which takes the ID back from the new socket.
+    needsSocket: () =>
+      this.options.id !== undefined &&
+      (this.#inFlight > 0 || this.#nextSequence === undefined) &&
+      (this.#respondedAt === undefined || Date.now() - this.#respondedAt > WRITER_IDLE_MILLIS),
     onStart: id => {
       this.#requestId = id
       if (this.#nextSequence === undefined) {
@@ -100,6 +111,7 @@ export class Producer {
     onInterrupt: () => {
       this.#mayConflictWithItself ||= this.#requestId !== undefined && this.options.id === undefined
       this.#requestId = undefined
+      this.#respondedAt = undefined
       this.#inFlight = 0
     },
     onFailure: error => this.#fail(error),
@@ -294,6 +306,9 @@ export class Producer {
       })
       this.connection.send(`${fields.slice(0, -1)},"events":[${batch.events.join(',')}]}`)
     }
+    if (this.#inFlight > 0) {
+      this.connection.expectResponse()
+    }
   }
 
   #renewId(): void {
@@ -310,6 +325,9 @@ export class Producer {
   }
 
   #receive(message: Message): void {
+    if (message.op !== 'error') {
+      this.#respondedAt = Date.now()
+    }
     const batch = this.#batches.find(candidate => this.#idOf(candidate) === message.id)
     if (batch) {
       batch.response = message

@@ -2,6 +2,9 @@
 
 import { HeadraceError } from './errors.js'
 
+/** The slowest link on which an announced large message still arrives. */
+export const MIN_BYTES_PER_SECOND = 4096
+
 export const SUBPROTOCOL = 'headrace.json.v2'
 
 /** A message in either direction. /v1/asyncapi.json specifies the fields of each operation. */

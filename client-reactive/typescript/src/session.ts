@@ -3,15 +3,12 @@
 import { Backoff } from './backoff.js'
 import type { ClientOptions } from './connection.js'
 import { HeadraceError } from './errors.js'
-import { errorOf, type Message, SUBPROTOCOL } from './protocol.js'
+import { errorOf, type Message, MIN_BYTES_PER_SECOND, SUBPROTOCOL } from './protocol.js'
 
 const AUTHENTICATE_ID = 'auth'
 const MAX_SILENT_INTERVALS = 3
 const MIN_RENEWAL_MILLIS = 1000
 const MAX_RENEWAL_MILLIS = 3_600_000
-
-/** The slowest link on which an announced large message still arrives. */
-const MIN_BYTES_PER_SECOND = 4096
 
 /** The renewal delay if the local clock considers an accepted token expired. */
 const SKEWED_RENEWAL_MILLIS = 30_000

@@ -207,3 +207,57 @@ test('fails if a deleted stream may have stored a batch', async t => {
   ;(await accept()).reply('error', { status: 404 })
   await assert.rejects(stored, { status: 404 })
 })
+
+/** Returns a producer whose first batch has been acknowledged, after the given time. */
+async function established(t, latency = 0, options = {}) {
+  const context = await started(t, options)
+  context.producer.publish('a')
+  await settle()
+  const { id } = context.socket.last
+  await context.until(() => {
+    context.socket.reply('heartbeat', { id: '' })
+    return Date.now() >= latency
+  })
+  context.socket.reply('published', { id })
+  return context
+}
+
+test('leaves a gateway that answers neither a batch nor a ping', async t => {
+  const { producer, socket, until, accept } = await established(t)
+  producer.publish('b')
+  assert.equal(await until(() => socket.last.op === 'ping'), 1000)
+  assert.equal(await until(() => socket.isClosed), 2500)
+  const next = await accept()
+  assert.deepEqual(ranges(next), [[2, 1]])
+  // The link may be slow, so the first batch on a socket has more time.
+  assert.ok((await until(() => next.isClosed)) > 20_000)
+})
+
+test('stays with a gateway that answers pings while a batch waits', async t => {
+  const { producer, socket, until } = await established(t)
+  producer.publish('b')
+  for (let pings = 1; pings <= 10; pings++) {
+    await until(() => socket.sent.filter(({ op }) => op === 'ping').length === pings)
+    socket.reply('pong')
+  }
+  assert.ok(!socket.isClosed)
+})
+
+test('waits longer for a gateway whose acknowledgements are slow', async t => {
+  const { producer, socket, until } = await established(t, 8000)
+  producer.publish('b')
+  assert.equal(await until(() => socket.isClosed), 24_000)
+})
+
+test('does not ping without unacknowledged batches', async t => {
+  const { socket, until } = await established(t)
+  assert.equal(await until(() => socket.isClosed), 30_000)
+  assert.equal(socket.last.op, 'publish')
+})
+
+test('keeps the socket of a named producer whose writer the gateway may have closed', async t => {
+  const { producer, socket, until, suspend } = await established(t, 0, { id: 'p' })
+  suspend(1)
+  producer.publish('b')
+  assert.equal(await until(() => socket.isClosed), 30_000)
+})

@@ -1,0 +1,58 @@
+// Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
+
+import { MIN_BYTES_PER_SECOND, type Message } from './protocol.js'
+
+const TICK_MILLIS = 500
+const PING_TICKS = 2
+const MIN_SILENT_TICKS = 5
+
+export interface SilenceListener {
+  isWaiting(): boolean
+  onPing(): void
+  onSilent(): void
+}
+
+/**
+ * Detects a lost gateway while a producer waits for acknowledgements, which heartbeats would take 20 s to do. The limit
+ * follows the latest acknowledgement's delay, so that a slow link or a quota does not cause constant reconnects.
+ */
+export class SilenceDetector {
+  #limit = MIN_SILENT_TICKS
+  #silentTicks = 0
+  #unacknowledgedTicks = 0
+  #timer?: number
+
+  constructor(private readonly listener: SilenceListener) {}
+
+  /** Runs until nothing is awaited. Counts ticks instead of reading the clock, like the heartbeat watchdog. */
+  start(): void {
+    this.#timer ??= setInterval(() => this.#tick(), TICK_MILLIS)
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+    this.#timer = undefined
+    this.#silentTicks = this.#unacknowledgedTicks = 0
+  }
+
+  onMessage(message: Message): void {
+    this.#silentTicks = -Math.ceil((((message.nextSize ?? 0) / MIN_BYTES_PER_SECOND) * 1000) / TICK_MILLIS)
+    if (message.op === 'published') {
+      this.#limit = Math.max(MIN_SILENT_TICKS, 2 * this.#unacknowledgedTicks)
+      this.#unacknowledgedTicks = 0
+    }
+  }
+
+  #tick(): void {
+    if (!this.listener.isWaiting()) {
+      this.stop()
+      return
+    }
+    this.#unacknowledgedTicks++
+    if (++this.#silentTicks === PING_TICKS) {
+      this.listener.onPing()
+    } else if (this.#silentTicks >= this.#limit) {
+      this.listener.onSilent()
+    }
+  }
+}
