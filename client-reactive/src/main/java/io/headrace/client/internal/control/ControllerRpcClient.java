@@ -43,16 +43,14 @@ public final class ControllerRpcClient {
      */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * How long to wait for a response before pinging the connection. Shorter than {@link #ATTEMPT_TIMEOUT}, so that connections
-     * are also checked when several controllers are configured.
-     */
+    /** How long to wait for a response before pinging the only controller, and then for its reply to the ping. */
     private static final Duration PING_DELAY = Duration.ofSeconds(4);
+
+    /** Replaces {@link #PING_DELAY} if there is another controller to move to. */
+    private static final Duration FAILOVER_PING_DELAY = Duration.ofMillis(1_250);
 
     /** How long a lookup waits for one controller before it also queries the next. */
     private static final Duration HEDGE_DELAY = Duration.ofSeconds(1);
-
-    private static final Duration PING_TIMEOUT = Duration.ofSeconds(4);
 
     /**
      * How long a call is retried after its first {@code RESOURCE_EXHAUSTED} status. The cause may be transient, such as
@@ -67,6 +65,7 @@ public final class ControllerRpcClient {
     private final List<SocketAddress> controllers;
     private final ControllerAddressSelector addresses;
     private final Duration deadline;
+    private final Duration pingDelay;
     private final Optional<Credentials> credentials;
 
     /** Connections that have delivered a response since their last ping. */
@@ -87,6 +86,7 @@ public final class ControllerRpcClient {
         this.client = client;
         this.controllers = controllers;
         this.deadline = deadline;
+        this.pingDelay = controllers.size() == 1 ? PING_DELAY : FAILOVER_PING_DELAY;
     }
 
     /**
@@ -138,7 +138,7 @@ public final class ControllerRpcClient {
             return;
         }
         Future<Buffer> pong = connection.ping(PING);
-        loop.schedule(PING_TIMEOUT, () -> {
+        loop.schedule(pingDelay, () -> {
             if (!pong.isComplete()) {
                 var unused = connection.close();
             }
@@ -200,7 +200,7 @@ public final class ControllerRpcClient {
                         credentials.ifPresent(
                                 value -> request.headers().set(HttpHeaders.AUTHORIZATION, value.authorization()));
                         ClientLoop.Cancellable pingTimer =
-                                loop.schedule(PING_DELAY, () -> checkLiveness(request.connection()));
+                                loop.schedule(pingDelay, () -> checkLiveness(request.connection()));
                         attempt.future().onComplete(outcome -> {
                             pingTimer.cancel();
                             if (outcome.cause() instanceof TimeoutException) {

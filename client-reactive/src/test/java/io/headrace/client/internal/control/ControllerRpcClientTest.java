@@ -21,6 +21,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.NetClient;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.common.GrpcStatus;
@@ -31,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,6 +106,45 @@ final class ControllerRpcClientTest {
         }
     }
 
+    /** The deadline ends before the attempt at the first controller would time out. */
+    @Test
+    @Tag("long")
+    void leavesControllerThatHasBecomeSilent() {
+        int first = listen(ControllerRpcClientTest::accept).getPort();
+        AtomicInteger callsAtSecond = new AtomicInteger();
+        URI second = listen(request -> {
+            callsAtSecond.incrementAndGet();
+            accept(request);
+        });
+        AtomicBoolean isSilent = new AtomicBoolean();
+        NetClient upstream = vertx.createNetClient();
+        int proxy = vertx.createNetServer()
+                .connectHandler(socket -> {
+                    socket.pause();
+                    upstream.connect(first, "127.0.0.1").onSuccess(server -> {
+                        var unused = server.pipeTo(socket);
+                        socket.handler(bytes -> {
+                                    if (!isSilent.get()) {
+                                        var ignored = server.write(bytes);
+                                    }
+                                })
+                                .resume();
+                    });
+                })
+                .listen(0, "127.0.0.1")
+                .await()
+                .actualPort();
+        URI silent = URI.create("tcp://127.0.0.1:" + proxy);
+        try (HeadraceClient client = HeadraceClient.connect(
+                ClientOptions.of(silent, second).withLoops(1).withDeadline(Duration.ofMillis(4_900)))) {
+            client.administration().createScope("before").blockingGet();
+            isSilent.set(true);
+            client.administration().createScope("after").blockingGet();
+        }
+        assertThat(callsAtSecond).hasPositiveValue();
+        upstream.close().await();
+    }
+
     @Test
     void connectsToAnotherAddressOfBootstrapName() {
         Promise<String> authority = Promise.promise();
@@ -134,6 +176,14 @@ final class ControllerRpcClientTest {
                 .listen(0, "127.0.0.1")
                 .await();
         return URI.create("tcp://127.0.0.1:" + controller.actualPort());
+    }
+
+    private static void accept(HttpServerRequest request) {
+        var unused = request.response()
+                .putHeader("content-type", "application/grpc")
+                .putHeader("grpc-encoding", "identity")
+                .putTrailer("grpc-status", GrpcStatus.OK.toString())
+                .end(Buffer.buffer(new byte[5]));
     }
 
     private static void reject(HttpServerRequest request) {
