@@ -3,6 +3,7 @@ package io.headrace.persistence.ensemble;
 
 import io.headrace.engine.partition.Frame;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
+import io.headrace.persistence.bookkeeper.patch.BookieMetadataDriver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -44,13 +45,10 @@ final class BookieSettings {
     private BookieSettings() {}
 
     static ServerConfiguration of(BookieOptions options, BookieResources resources) throws IOException {
+        BookieMetadataDriver.register();
         ServerConfiguration conf = new ServerConfiguration();
         conf.setMetadataServiceUri("zk+hierarchical://" + options.zooKeeper().replace(',', ';') + LEDGERS_PATH);
         conf.setZkTimeout((int) options.timeout().toMillis());
-        // By default, a connection loss during registration would stall the bookie for a full session timeout, with its
-        // port open.
-        conf.setZkRetryBackoffStartMs(100);
-        conf.setZkRetryBackoffMaxMs(500);
         conf.setJournalDirName(options.journal().toString());
         conf.setLedgerDirNames(new String[] {options.ledgers().toString()});
         configureNetwork(conf, options);

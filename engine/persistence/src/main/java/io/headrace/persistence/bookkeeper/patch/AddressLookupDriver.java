@@ -42,7 +42,10 @@ public final class AddressLookupDriver extends ZKMetadataClientDriver {
             StatsLogger stats,
             Optional<Object> context)
             throws MetadataException {
-        super.initialize(configuration, executor, stats, context);
+        // AutoRecovery creates its clients itself, without a context.
+        Object client = context.isPresent() ? context.get() : BookieMetadataDriver.connect(configuration);
+        super.initialize(configuration, executor, stats, Optional.of(client));
+        ownZKHandle = context.isEmpty();
         registrations = new RefreshingRegistrationClient(zk, ledgersRootPath, executor);
         return this;
     }

@@ -10,10 +10,12 @@
  *       their effect.
  *   <li>{@code BookieWriteInterceptor} observes writes, and fails those to quarantined bookies.
  *   <li>{@code BookieDisconnector} closes the connections to unregistered bookies.
- *   <li>{@code AddressLookupDriver} reloads evicted addresses.
+ *   <li>{@code BookieMetadataDriver} and {@code AddressLookupDriver} use Headrace's ZooKeeper clients.
+ *   <li>{@code AddressLookupDriver} also reloads evicted addresses.
  * </ul>
  *
- * <p>{@code BookieAddressLookupTest} checks that the last takes effect in a real client, and {@code BookKeeperPatchTest} the others.
+ * <p>{@code BookieAddressLookupTest} checks that the last takes effect in a real client, {@code BookieMemberTest} the bookie's driver,
+ * and {@code BookKeeperPatchTest} the others.
  */
 @NullMarked
 package io.headrace.persistence.bookkeeper.patch;
