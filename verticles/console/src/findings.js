@@ -59,7 +59,7 @@ function checkNode(health, bad, note) {
   const cluster = health.cluster
   if (cluster && cluster.zooKeeper !== 'connected') {
     bad(
-      'This node has lost its ZooKeeper session and owns no partitions.',
+      'This node has lost its ZooKeeper session and serves no partitions.',
       'Check that ZooKeeper is running and reachable from this node.',
       { command: './headrace cluster status' }
     )
