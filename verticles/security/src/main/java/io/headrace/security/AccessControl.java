@@ -151,15 +151,17 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     /** Reloads modified files. Call about once a second, from a thread that may block. */
     public synchronized void reloadChangedFiles() {
-        for (WatchedFile<?> file : files) {
-            AccountRegistry before = accounts.content();
-            if (file.poll()) {
-                version.incrementAndGet();
-                if (file == accounts) {
-                    accounts.content().changesSince(before).forEach(audit::add);
-                } else {
-                    audit.add(AuditEvent.fileChanged("changeFile", file.location()));
-                }
+        files.forEach(this::reload);
+    }
+
+    private synchronized void reload(WatchedFile<?> file) {
+        AccountRegistry before = accounts.content();
+        if (file.poll()) {
+            version.incrementAndGet();
+            if (file == accounts) {
+                accounts.content().changesSince(before).forEach(audit::add);
+            } else {
+                audit.add(AuditEvent.fileChanged("changeFile", file.location()));
             }
         }
     }
@@ -198,9 +200,18 @@ public final class AccessControl implements AccessService, AutoCloseable {
     @Override
     public CompletionStage<Void> changeAccounts(AccountEditor.Change change) {
         return updateExecutor.run(() -> {
-            change.applyTo(new AccountEditor(store));
-            if (store.isAtomic()) {
-                reloadChangedFiles();
+            AccountEditor editor = new AccountEditor(store);
+            change.applyTo(editor);
+            for (Document document : editor.changedDocuments()) {
+                WatchedFile<?> file =
+                        switch (document) {
+                            case ACCOUNTS -> accounts;
+                            case SIGNING_KEYS -> keys;
+                            case QUOTAS -> quotas;
+                        };
+                // A file is loaded once two polls agree. This one was replaced atomically, so they need no pause.
+                reload(file);
+                reload(file);
             }
             return null;
         });

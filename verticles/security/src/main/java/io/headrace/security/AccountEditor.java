@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -24,6 +26,7 @@ public final class AccountEditor {
     private static final int RANDOM_ITERATIONS = 5_000;
 
     private final SecurityStore store;
+    private final Set<Document> changed = EnumSet.noneOf(Document.class);
     private final int iterations;
 
     /**
@@ -59,6 +62,16 @@ public final class AccountEditor {
      * @param grants the user's permissions
      */
     public record User(String name, Grants grants) {}
+
+    private void update(Document document, SecurityStore.Edit edit) throws IOException {
+        store.update(document, edit);
+        changed.add(document);
+    }
+
+    /** Returns the documents that this editor has written. */
+    Set<Document> changedDocuments() {
+        return changed;
+    }
 
     /** A modification of the store. */
     @FunctionalInterface
@@ -199,7 +212,7 @@ public final class AccountEditor {
      * @throws IllegalArgumentException if the limits are invalid, or there is no quota to remove
      */
     public void setQuota(String principal, String limits) throws IOException {
-        store.update(Document.QUOTAS, text -> QuotaConfig.withEntry(text, principal, limits));
+        update(Document.QUOTAS, text -> QuotaConfig.withEntry(text, principal, limits));
     }
 
     /** Returns the limits of each entry in the quotas. */
@@ -211,7 +224,7 @@ public final class AccountEditor {
 
     /** Generates a new token signing key. The previous key remains valid until the next rotation. */
     public void rotateSigningKey() throws IOException {
-        store.update(Document.SIGNING_KEYS, SigningKeys::rotate);
+        update(Document.SIGNING_KEYS, SigningKeys::rotate);
     }
 
     private void change(String user, UnaryOperator<Account> change) throws IOException {
@@ -271,7 +284,7 @@ public final class AccountEditor {
     }
 
     private void editAccounts(Consumer<List<String>> change) throws IOException {
-        store.update(Document.ACCOUNTS, text -> {
+        update(Document.ACCOUNTS, text -> {
             List<String> lines = new ArrayList<>(text.lines().toList());
             change.accept(lines);
             return String.join("\n", lines) + "\n";

@@ -86,6 +86,19 @@ final class AccessControlTest {
         Files.writeString(accounts, user + ":" + PasswordHash.of(password, 1).text() + ":" + grants + "\n");
     }
 
+    @Test
+    void appliesOwnChangeBeforeCompleting() {
+        access.changeAccounts(editor -> editor.remove("anna"))
+                .toCompletableFuture()
+                .join();
+        access.changeAccounts(editor -> editor.setQuota("*", "connections=1"))
+                .toCompletableFuture()
+                .join();
+
+        assertThat(access.accounts()).isEmpty();
+        assertThat(access.quotas()).containsOnlyKeys("*");
+    }
+
     private static String basic(String text) {
         return "Basic " + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     }
