@@ -2,14 +2,19 @@
 package io.headrace.verticles.it;
 
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.formats.StreamCursor;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -115,6 +120,42 @@ final class KeyReadTest extends GatewayTest {
         assertThat(read(at(secretOffset)).body())
                 .isEqualTo(read(at(secretOffset + 1)).body());
         assertThat(readAll("key=ann", at(0))).hasSize(2);
+    }
+
+    /** Nothing in the content of this event shows that it is part of another. A success would also reveal that it is there. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ann", "eve"})
+    void rejectsPositionOfRecordInsideValue(String key) throws Exception {
+        createRecords(1);
+        int header = EventFrames.HEADER_BYTES;
+        byte[] trailer = new RecordTrailer(false, 1_800_000_012_345L, UTF_8.encode(key), List.of()).encode();
+        ByteBuf value = Unpooled.buffer();
+        EventFrames.write(value, "secret".getBytes(UTF_8), trailer);
+        // The remaining bytes of the outer record also form an event.
+        value.writeLong(trailer.length);
+        assertStatus(201, post(events("a") + "?key=bob", BodyPublishers.ofByteArray(ByteBufUtil.getBytes(value))));
+        publish("ann", "z");
+
+        assertThat(readAll("key=ann", at(0))).containsExactly("z");
+        assertThat(read(at(header)).statusCode()).isEqualTo(400);
+        assertThat(subscribe(at(header))).containsExactly("error 400");
+    }
+
+    @Test
+    void resumesAfterTruncation() throws Exception {
+        createRecords(1);
+        publish("ann", "1\n2\n3");
+        long size = EventFrames.HEADER_BYTES
+                + 1
+                + new RecordTrailer(false, 0, ByteBuffer.allocate(3), List.of()).encode().length;
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.administration()
+                    .truncate(new StreamCut(new StreamName(scope, "a"), Map.of(0L, size)))
+                    .blockingAwait();
+        }
+
+        assertThat(readAll("key=ann", at(2 * size))).containsExactly("3");
+        assertThat(readAll("key=ann", at(size))).containsExactly("2", "3");
     }
 
     private String at(long offset) {

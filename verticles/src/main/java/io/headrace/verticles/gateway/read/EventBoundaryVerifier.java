@@ -5,32 +5,27 @@ import io.headrace.client.Administration;
 import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.EventReader;
-import io.headrace.client.Header;
 import io.headrace.client.ProtocolException;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
-import io.headrace.codecs.record.KeySelection;
+import io.headrace.client.TruncatedException;
 import io.headrace.formats.EventJson;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a forged start position from revealing other keys' records in one read. Bytes inside a value can look like the
  * header of an event that extends to the end of a later record, and therefore has that record's key.
  *
- * <p>Such an event contains a real header, which starts with four zero bytes. Before the first event of a
- * segment that may contain them, the verifier reads up to it from an entry of the time index. Runs on the client's
- * event loops, one step at a time.
+ * <p>The content of such an event does not always give it away, and even a read that skips it would reveal that it is there. The
+ * verifier therefore reads up to the first event of each segment from a known boundary. Runs on the client's event loops, one
+ * step at a time.
  */
 final class EventBoundaryVerifier {
     private static final long FIRST_DISTANCE_BYTES = 4 << 10;
@@ -39,14 +34,14 @@ final class EventBoundaryVerifier {
     private final Administration admin;
     private final EventReader<byte[]> reader;
     private final StreamName stream;
-    private final KeySelection keys;
+    private final EventBoundaryCache known;
     private final Set<Long> unverified = new HashSet<>();
 
-    EventBoundaryVerifier(Administration admin, EventReader<byte[]> reader, StreamCut start, KeySelection keys) {
+    EventBoundaryVerifier(Administration admin, EventReader<byte[]> reader, StreamCut start, EventBoundaryCache known) {
         this.admin = admin;
         this.reader = reader;
         this.stream = start.stream();
-        this.keys = keys;
+        this.known = known;
         start.offsets().forEach((segment, offset) -> {
             if (offset > 0) {
                 unverified.add(segment);
@@ -67,55 +62,35 @@ final class EventBoundaryVerifier {
     }
 
     private Completable verify(@Nullable Event<byte[]> event) {
-        if (event == null || unverified.isEmpty() || !mayRevealOtherEvents(event)) {
+        if (event == null || unverified.isEmpty()) {
             return Completable.complete();
         }
-        long segment = EventJson.segmentOf(event.pointer()).id();
-        return unverified.remove(segment)
-                ? admin.head(stream)
-                        .flatMapCompletable(
-                                head -> verify(segment, head.offsets().getOrDefault(segment, 0L), event.pointer()))
-                : Completable.complete();
+        EventPointer pointer = event.pointer();
+        long segment = EventJson.segmentOf(pointer).id();
+        if (!unverified.remove(segment)) {
+            return Completable.complete();
+        }
+        long boundary = known.floor(stream, segment, pointer.offset());
+        return boundary == pointer.offset() ? Completable.complete() : verify(segment, boundary, pointer);
     }
 
-    private Completable verify(long segment, long head, EventPointer event) {
+    private Completable verify(long segment, long boundary, EventPointer event) {
         long offset = event.offset();
-        SegmentRange before = new SegmentRange(stream, segment, Math.min(head, offset), offset);
+        SegmentRange before = new SegmentRange(stream, segment, boundary, offset);
         return boundaryIn(admin, before, FIRST_DISTANCE_BYTES)
                 .flatMapPublisher(
                         start -> reader.events(new SegmentRange(stream, segment, start, offset + event.length())))
                 .map(Event::pointer)
                 .takeUntil(real -> real.offset() + real.length() > offset)
                 .any(real -> real.offset() == offset)
-                .flatMapCompletable(isReal ->
-                        isReal ? Completable.complete() : Completable.error(new ProtocolException(INVALID_FRAME)));
-    }
-
-    /** An event without metadata is either too large to inspect, or may be part of a value that its length would reveal. */
-    private boolean mayRevealOtherEvents(Event<byte[]> event) {
-        return event.timestamp().isEmpty()
-                || (keys.matches(event.keyBytes())
-                        && contentOf(event).anyMatch(EventBoundaryVerifier::mayContainHeader));
-    }
-
-    private static Stream<ByteBuffer> contentOf(Event<byte[]> event) {
-        Stream.Builder<ByteBuffer> parts = Stream.builder();
-        event.keyBytes().ifPresent(parts);
-        if (event.hasValue()) {
-            parts.add(ByteBuffer.wrap(event.value()));
-        }
-        for (Header header : event.headers()) {
-            parts.add(StandardCharsets.UTF_8.encode(header.name()));
-            if (!header.isNull()) {
-                parts.add(ByteBuffer.wrap(header.value()));
-            }
-        }
-        return parts.build();
-    }
-
-    private static boolean mayContainHeader(ByteBuffer bytes) {
-        return IntStream.rangeClosed(bytes.position(), bytes.limit() - Integer.BYTES)
-                .anyMatch(index -> bytes.getInt(index) == 0);
+                .flatMapCompletable(isReal -> isReal
+                        ? Completable.fromAction(() -> known.add(stream, segment, offset))
+                        : Completable.error(new ProtocolException(INVALID_FRAME)))
+                .onErrorResumeNext(cause -> cause instanceof TruncatedException truncated
+                                && truncated.startOffset() > boundary
+                                && truncated.startOffset() <= offset
+                        ? verify(segment, truncated.startOffset(), event)
+                        : Completable.error(cause));
     }
 
     /**

@@ -60,6 +60,7 @@ public final class GatewayReader implements FeedEnvironment {
     private final ByteBudget searchBudget;
     private final SubscriptionHub hub;
     private final WatchHub watches;
+    private final EventBoundaryCache boundaries = new EventBoundaryCache();
 
     /**
      * @param readerBudget see {@link SubscriptionHub}
@@ -252,11 +253,10 @@ public final class GatewayReader implements FeedEnvironment {
             StreamName stream, ReadFrom from, @Nullable StreamCut until, EventFilter filter, int bufferBytes) {
         EventReader<byte[]> unbounded = reader(stream, from, filter).with(EventFlow.readerOptions(bufferBytes));
         EventReader<byte[]> reader = until == null ? unbounded : unbounded.until(until);
-        KeySelection keys = filter.keys();
         StreamCut start = ReadPositionFormat.cutOf(stream, from);
-        return keys == null || start == null
+        return filter.keys() == null || start == null
                 ? reader.events()
-                : new EventBoundaryVerifier(client.administration(), reader, start, keys).events();
+                : new EventBoundaryVerifier(client.administration(), reader, start, boundaries).events();
     }
 
     @Override
