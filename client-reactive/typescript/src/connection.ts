@@ -25,7 +25,7 @@ export interface ClientOptions {
 /** A subscription, group reader or producer, which outlives sockets. */
 export interface Channel {
   readonly isProducer?: boolean
-  /** Returns whether the channel awaits acknowledgements from a gateway that has responded to it before. */
+  /** Returns whether the channel awaits acknowledgements. */
   isWaiting?(): boolean
   /** Returns whether abandoning a gateway that is only slow could make the channel fail. */
   needsSocket?(): boolean
@@ -64,14 +64,17 @@ export class Connection {
   readonly #routes = new Map<string, Channel>()
   readonly #backoff = new Backoff()
   readonly #silence = new SilenceDetector({
-    isWaiting: () => {
-      const channels = [...this.#channels.keys()]
-      return channels.some(channel => channel.isWaiting?.()) && !channels.some(channel => channel.needsSocket?.())
-    },
+    isWaiting: () => [...this.#channels.keys()].some(channel => channel.isWaiting?.()),
     onPing: () => this.send({ op: 'ping', id: PING_ID }),
-    onSilent: () => this.reconnect(new HeadraceError(0, `${this.#urls[this.#gateway].host} is not responding`))
+    onSilent: () => {
+      if (this.#hasAcknowledged && ![...this.#channels.keys()].some(channel => channel.needsSocket?.())) {
+        this.reconnect(new HeadraceError(0, `${this.#urls[this.#gateway].host} is not responding`))
+      }
+    }
   })
   #session?: Session
+  /** The first batch on a socket may take any time, which measures the link. */
+  #hasAcknowledged = false
   #gateway = 0
   #lastId = 0
 
@@ -154,6 +157,7 @@ export class Connection {
 
   #connect(): void {
     const url = this.#urls[this.#gateway]
+    this.#hasAcknowledged = false
     this.#session = new Session(url, this.#options, {
       onReady: () => {
         // Readers start first, so that they see the events that were published while the socket was opening.
@@ -170,6 +174,7 @@ export class Connection {
 
   #route(message: Message): void {
     this.#silence.onMessage(message)
+    this.#hasAcknowledged ||= message.op === 'published'
     const channel = this.#routes.get(message.id?.split('.')[0])
     if (channel) {
       if (['events', 'event', 'changes', 'published'].includes(message.op)) {

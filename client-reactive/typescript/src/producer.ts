@@ -94,7 +94,7 @@ export class Producer {
 
   readonly #channel: Channel = {
     isProducer: true,
-    isWaiting: () => this.#inFlight > 0 && this.#respondedAt !== undefined,
+    isWaiting: () => this.#inFlight > 0,
     // If a gateway has no writer for a late request, it opens one, which takes the ID back from the new socket.
     needsSocket: () =>
       this.options.id !== undefined &&

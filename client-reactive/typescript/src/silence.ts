@@ -6,20 +6,24 @@ const TICK_MILLIS = 500
 const PING_TICKS = 2
 const MIN_SILENT_TICKS = 5
 
+/** How long a silence that turned out to be harmless raises the limit. */
+const MEMORY_MILLIS = 600_000
+
 export interface SilenceListener {
   isWaiting(): boolean
   onPing(): void
+  /** Called at each tick beyond the limit. */
   onSilent(): void
 }
 
 /**
- * Detects a lost gateway while a producer waits for acknowledgements, which heartbeats would take 20 s to do. The limit
- * follows the latest acknowledgement's delay, so that a slow link or a quota does not cause constant reconnects.
+ * Detects a lost gateway while a producer waits for acknowledgements, which heartbeats would take 20 s to do. The limit is
+ * twice the longest recent silence that a gateway ended, so that a slow link does not cause constant reconnects.
  */
 export class SilenceDetector {
   #limit = MIN_SILENT_TICKS
+  #raisedAt = 0
   #silentTicks = 0
-  #unacknowledgedTicks = 0
   #timer?: number
 
   constructor(private readonly listener: SilenceListener) {}
@@ -32,15 +36,15 @@ export class SilenceDetector {
   stop(): void {
     clearInterval(this.#timer)
     this.#timer = undefined
-    this.#silentTicks = this.#unacknowledgedTicks = 0
+    this.#silentTicks = 0
   }
 
   onMessage(message: Message): void {
-    this.#silentTicks = -Math.ceil((((message.nextSize ?? 0) / MIN_BYTES_PER_SECOND) * 1000) / TICK_MILLIS)
-    if (message.op === 'published') {
-      this.#limit = Math.max(MIN_SILENT_TICKS, 2 * this.#unacknowledgedTicks)
-      this.#unacknowledgedTicks = 0
+    if (2 * this.#silentTicks >= this.#limit || Date.now() - this.#raisedAt > MEMORY_MILLIS) {
+      this.#limit = Math.max(MIN_SILENT_TICKS, 2 * this.#silentTicks)
+      this.#raisedAt = Date.now()
     }
+    this.#silentTicks = -Math.ceil((((message.nextSize ?? 0) / MIN_BYTES_PER_SECOND) * 1000) / TICK_MILLIS)
   }
 
   #tick(): void {
@@ -48,7 +52,6 @@ export class SilenceDetector {
       this.stop()
       return
     }
-    this.#unacknowledgedTicks++
     if (++this.#silentTicks === PING_TICKS) {
       this.listener.onPing()
     } else if (this.#silentTicks >= this.#limit) {

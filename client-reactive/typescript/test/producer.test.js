@@ -214,10 +214,7 @@ async function established(t, latency = 0, options = {}) {
   context.producer.publish('a')
   await settle()
   const { id } = context.socket.last
-  await context.until(() => {
-    context.socket.reply('heartbeat', { id: '' })
-    return Date.now() >= latency
-  })
+  await context.until(() => Date.now() >= latency)
   context.socket.reply('published', { id })
   return context
 }
@@ -245,6 +242,9 @@ test('stays with a gateway that answers pings while a batch waits', async t => {
 
 test('waits longer for a gateway whose acknowledgements are slow', async t => {
   const { producer, socket, until } = await established(t, 8000)
+  producer.publish('quick')
+  await settle()
+  socket.reply('published')
   producer.publish('b')
   assert.equal(await until(() => socket.isClosed), 24_000)
 })

@@ -32,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -426,6 +427,24 @@ final class BrowserAccessTest {
         assertThat(read(other).body()).contains("user:admin/upgraded (limit: 1, set by its ticket)");
         socket.abort();
         assertReadable(read(ticket), 200);
+    }
+
+    @Test
+    @Tag("long")
+    void sendsHeartbeatsWhileQuotaDelaysPing() throws Exception {
+        try (TestWebSocketPeer peer = socket("?heartbeat=60")) {
+            authenticate(peer, subjectTicket("admin", "throttled", "'quota':{'in':10000},"));
+            peer.send(JsonObject.of("op", "publish", "id", "p", "stream", "s/t", "text", "x".repeat(50_000)));
+            List<String> received = new ArrayList<>();
+            while (!received.contains("pong")) {
+                String op = peer.nextJson().getString("op");
+                received.add(op);
+                if (!op.equals("heartbeat")) {
+                    peer.send(JsonObject.of("op", "ping", "id", "h"));
+                }
+            }
+            assertThat(received).contains("published", "heartbeat");
+        }
     }
 
     @Test

@@ -54,6 +54,7 @@ public final class SocketSession implements SocketPeer {
     private static final int MAX_ANONYMOUS_BYTES = 32 << 10;
 
     private static final long NO_TIMER = -1;
+    private static final long PAUSE_HEARTBEAT_MILLIS = 1_000;
     private static final int MAX_IDLE_TICKS = 5;
 
     /** A message is large if it is still incomplete after this many bytes, which is about one socket read. */
@@ -177,6 +178,7 @@ public final class SocketSession implements SocketPeer {
     private long authenticationTimer = NO_TIMER;
     private boolean isAuthenticationOverdue;
     private long heartbeatTimer = NO_TIMER;
+    private long pauseTimer = NO_TIMER;
     private int closingTicks;
 
     /** The upgrade request, complete messages and accepted pongs. A trickle of bytes does not keep a connection open. */
@@ -264,6 +266,7 @@ public final class SocketSession implements SocketPeer {
         partialFrameBytes = 0;
         vertx.cancelTimer(authenticationTimer);
         vertx.cancelTimer(heartbeatTimer);
+        vertx.cancelTimer(pauseTimer);
         access.close();
         subscriptionHandler.close();
         publishHandler.close();
@@ -282,6 +285,19 @@ public final class SocketSession implements SocketPeer {
     private void sendHeartbeat() {
         if (!isFull()) {
             respond(PeerMessage.response("heartbeat", ""));
+        }
+    }
+
+    /** A ping waits behind the unread messages, so the peer could not tell backpressure from a lost machine. */
+    private void sendHeartbeatsWhilePaused() {
+        if (input == InputMode.PAUSED && state == State.OPEN && heartbeatTimer != NO_TIMER && pauseTimer == NO_TIMER) {
+            pauseTimer = vertx.setTimer(PAUSE_HEARTBEAT_MILLIS, id -> {
+                pauseTimer = NO_TIMER;
+                if (input == InputMode.PAUSED) {
+                    sendHeartbeat();
+                }
+                sendHeartbeatsWhilePaused();
+            });
         }
     }
 
@@ -688,6 +704,7 @@ public final class SocketSession implements SocketPeer {
             input = wanted;
             // Vert.x's pause() would still buffer two dozen messages of any size, and could override this setting.
             channel.config().setAutoRead(wanted == InputMode.READING);
+            sendHeartbeatsWhilePaused();
         }
     }
 
