@@ -34,16 +34,18 @@ final class FaultCampaign implements AutoCloseable {
     private Optional<MachineOracle> oracle = Optional.empty();
     private int injected;
 
-    /** @param pravegaClassPath see {@link PravegaEventClient}; empty to run without that client */
+    /** @param pravegaClassPath see {@link ProcessEventClient#pravega}; empty to run without that client */
     FaultCampaign(ObservedCluster cluster, String pravegaClassPath, Consumer<String> report) throws IOException {
         this.cluster = cluster;
         this.report = report;
         client = cluster.connect(Duration.ofMinutes(5));
         if (cluster.network() instanceof ProxyNetwork) {
             otherClients.add(new WebSocketEventClient(cluster.gateways()));
-            if (!pravegaClassPath.isEmpty()) {
-                otherClients.add(new PravegaEventClient(cluster, pravegaClassPath));
-            }
+        } else {
+            otherClients.add(ProcessEventClient.javaScript(cluster));
+        }
+        if (!pravegaClassPath.isEmpty()) {
+            otherClients.add(ProcessEventClient.pravega(cluster, pravegaClassPath));
         }
         traffic = new ClusterTraffic(client, client, otherClients, SLOWDOWN);
         coldStreams = new ColdStreamFixture(cluster, client, otherClients);

@@ -46,6 +46,8 @@ final class Machine implements AutoCloseable {
         // Without a fixed hardware address, the bridge would change it as machines come and go.
         run("ip link add name hub address 02:00:00:00:00:01 up type bridge");
         run("ip address add " + HUB + "/16 dev hub");
+        // The documented remedy for the Pravega client, which would otherwise wait three minutes for a lost machine.
+        Files.writeString(Path.of("/proc/sys/net/ipv4/tcp_retries2"), "5");
         // HDFS advertises a DataNode under the source address of its loopback connection to the NameNode.
         run("ip route replace local 127.0.0.1 dev lo table local src " + HUB);
     }

@@ -4,6 +4,7 @@ package io.headrace.server.cluster;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Layer;
@@ -13,6 +14,7 @@ import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.process.TestMember;
 import io.headrace.testkit.process.TestMember.Kind;
 import io.headrace.verticles.cluster.ClusterView;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -70,6 +72,7 @@ final class MachineFaults {
                 fault("hung-disk", MachineFaults::hangDisk),
                 fault("lost-bookie", MachineFaults::loseBookie),
                 fault("power-failure", MachineFaults::failPower),
+                fault("all-rebooted", MachineFaults::rebootAll),
                 fault("all-no-bookies", MachineFaults::cutAllOffFromBookies),
                 fault("all-no-zookeeper", MachineFaults::cutAllOffFromZooKeeper),
                 fault("all-" + NO_STORAGE, MachineFaults::loseSessionsDuringStorageOutage),
@@ -344,6 +347,21 @@ final class MachineFaults {
             cluster.command("recover");
             oracle.observe("needed cluster recover");
         }
+        oracle.awaitProgress();
+    }
+
+    /** New lock files stand in for a new boot: neither proves that the previous process has exited. */
+    private void rebootAll() throws Exception {
+        machines.forEach(machine -> cluster.process(machine).signal("STOP"));
+        for (TestMember machine : machines) {
+            cluster.powerOff(machine);
+            for (Kind role : List.of(Kind.BOOKIE, Kind.NODE)) {
+                AtomicFileWriter.write(
+                        network.machineOf(machine).directory().resolve(Path.of("data", role.role(), "lock")),
+                        new byte[0]);
+            }
+        }
+        cluster.start(machines);
         oracle.awaitProgress();
     }
 

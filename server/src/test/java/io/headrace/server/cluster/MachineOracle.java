@@ -96,10 +96,10 @@ final class MachineOracle implements AutoCloseable {
         return writer.areAllAcknowledged(nanos);
     }
 
-    /** Requires progress of events, reader groups, transactions and tables. */
+    /** Requires progress of events, reader groups, transactions and tables, and of all other clients. */
     void awaitProgress() throws Exception {
         awaitWrites();
-        traffic.awaitProgress();
+        traffic.awaitProgressOfAllClients();
     }
 
     /** Requires that no key waits for a disk with the given delay. */

@@ -143,6 +143,11 @@ final class ObservedCluster extends ProcessCluster {
         return storage;
     }
 
+    /** Returns the CA certificate, if the cluster uses TLS. */
+    Optional<Path> authority() {
+        return certificate.map(ProcessCertificate::caFile);
+    }
+
     HealthProbe health() {
         return health;
     }
