@@ -141,6 +141,23 @@ final class KeyReadTest extends GatewayTest {
         assertThat(subscribe(at(header))).containsExactly("error 400");
     }
 
+    /**
+     * A finished segment makes the subscriber appear to be ahead of the tail, so its reader has no end. If it waited for the rest
+     * of the supposed event, the time of its failure would reveal the value.
+     */
+    @Test
+    void rejectsForgedPositionWithoutWaitingForEvent() throws Exception {
+        createRecords(2);
+        byte[] value = ByteBuffer.allocate(Long.BYTES).putLong(12_345).array();
+        assertStatus(201, post(events("a") + "?key=ann", BodyPublishers.ofByteArray(value)));
+        long segment = RoutingKeyHash.position("ann") < 0.5 ? 0 : 1;
+        Map<Long, Long> offsets = Map.of(segment, (long) EventFrames.HEADER_BYTES, 1 - segment, -1L);
+
+        assertThat(subscribe(StreamCursor.of(new StreamCut(new StreamName(scope, "a"), offsets))
+                        .toString()))
+                .containsExactly("error 400");
+    }
+
     @Test
     void resumesAfterTruncation() throws Exception {
         createRecords(1);

@@ -15,6 +15,7 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,7 @@ final class EventBoundaryVerifier {
     private final Administration admin;
     private final EventReader<byte[]> reader;
     private final StreamName stream;
+    private final Map<Long, Long> startOffsets;
     private final EventBoundaryCache known;
     private final Set<Long> unverified = new HashSet<>();
 
@@ -41,6 +43,7 @@ final class EventBoundaryVerifier {
         this.admin = admin;
         this.reader = reader;
         this.stream = start.stream();
+        this.startOffsets = start.offsets();
         this.known = known;
         start.offsets().forEach((segment, offset) -> {
             if (offset > 0) {
@@ -49,10 +52,17 @@ final class EventBoundaryVerifier {
         });
     }
 
-    /** Emits the reader's events, or fails with {@link ProtocolException}. May be subscribed only once. */
-    Flowable<Event<byte[]>> events() {
+    /**
+     * Emits the reader's events, or fails with {@link ProtocolException}. May be subscribed only once.
+     *
+     * @param isBounded false if the reader waits for more data. Its start is then verified first, because the length of its wait
+     *     for the rest of a forged event would reveal the bytes at the position
+     */
+    Flowable<Event<byte[]>> events(boolean isBounded) {
+        Completable start = Flowable.fromIterable(isBounded ? List.<Long>of() : List.copyOf(unverified))
+                .concatMapCompletable(this::verifyStart);
         // As a notification, an error cannot overtake the events before it.
-        return reader.events()
+        return start.andThen(reader.events())
                 .materialize()
                 .concatMapSingle(signal -> verify(signal.getValue()).toSingleDefault(signal), 1)
                 .dematerialize(signal -> signal)
@@ -70,27 +80,46 @@ final class EventBoundaryVerifier {
         if (!unverified.remove(segment)) {
             return Completable.complete();
         }
-        long boundary = known.floor(stream, segment, pointer.offset());
-        return boundary == pointer.offset() ? Completable.complete() : verify(segment, boundary, pointer);
+        long offset = pointer.offset();
+        long boundary = known.floor(stream, segment, offset);
+        return boundary == offset
+                ? Completable.complete()
+                : readFromBoundary(segment, boundary, offset, offset + pointer.length())
+                        .takeUntil(real -> real.offset() + real.length() > offset)
+                        .any(real -> real.offset() == offset)
+                        .flatMapCompletable(isReal -> conclude(isReal, segment, offset));
     }
 
-    private Completable verify(long segment, long boundary, EventPointer event) {
-        long offset = event.offset();
-        SegmentRange before = new SegmentRange(stream, segment, boundary, offset);
-        return boundaryIn(admin, before, FIRST_DISTANCE_BYTES)
-                .flatMapPublisher(
-                        start -> reader.events(new SegmentRange(stream, segment, start, offset + event.length())))
+    private Completable conclude(boolean isBoundary, long segment, long offset) {
+        return isBoundary
+                ? Completable.fromAction(() -> known.add(stream, segment, offset))
+                : Completable.error(new ProtocolException(INVALID_FRAME));
+    }
+
+    /** A read whose range ends inside an event fails, unless the event is so large that it is emitted without its value. */
+    private Completable verifyStart(long segment) {
+        long offset = startOffsets.getOrDefault(segment, 0L);
+        long boundary = known.floor(stream, segment, offset);
+        return boundary == offset
+                ? Completable.complete()
+                : readFromBoundary(segment, boundary, offset, offset)
+                        .filter(real -> real.offset() + real.length() >= offset)
+                        .concatMapCompletable(
+                                last -> conclude(last.offset() + last.length() == offset, segment, offset))
+                        // The reader reports a start that has been truncated.
+                        .onErrorComplete(TruncatedException.class::isInstance);
+    }
+
+    /** Reads until {@code end}, from a boundary between {@code boundary} and {@code offset}. */
+    private Flowable<EventPointer> readFromBoundary(long segment, long boundary, long offset, long end) {
+        return boundaryIn(admin, new SegmentRange(stream, segment, boundary, offset), FIRST_DISTANCE_BYTES)
+                .flatMapPublisher(start -> reader.events(new SegmentRange(stream, segment, start, end)))
                 .map(Event::pointer)
-                .takeUntil(real -> real.offset() + real.length() > offset)
-                .any(real -> real.offset() == offset)
-                .flatMapCompletable(isReal -> isReal
-                        ? Completable.fromAction(() -> known.add(stream, segment, offset))
-                        : Completable.error(new ProtocolException(INVALID_FRAME)))
                 .onErrorResumeNext(cause -> cause instanceof TruncatedException truncated
                                 && truncated.startOffset() > boundary
                                 && truncated.startOffset() <= offset
-                        ? verify(segment, truncated.startOffset(), event)
-                        : Completable.error(cause));
+                        ? readFromBoundary(segment, truncated.startOffset(), offset, end)
+                        : Flowable.error(cause));
     }
 
     /**

@@ -256,7 +256,7 @@ public final class GatewayReader implements FeedEnvironment {
         StreamCut start = ReadPositionFormat.cutOf(stream, from);
         return filter.keys() == null || start == null
                 ? reader.events()
-                : new EventBoundaryVerifier(client.administration(), reader, start, boundaries).events();
+                : new EventBoundaryVerifier(client.administration(), reader, start, boundaries).events(until != null);
     }
 
     @Override
