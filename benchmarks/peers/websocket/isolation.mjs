@@ -255,16 +255,18 @@ async function measureIdle(home, record) {
     await createStream(server.site, `s${i}`)
     users.tickets.push(await issueTicket(server.site, `user-${i}`, [{ stream: `site/s${i}`, allow: ['read'] }]))
   }
-  const mean = { account: 0, tickets: 0 }
+  const samples = { account: [], tickets: [] }
   // Tickets come first, so that a cold server cannot improve the ratio.
-  for (const login of ['tickets', 'account', 'account', 'tickets']) {
+  for (const login of ['tickets', 'account', 'account', 'tickets', 'account', 'tickets', 'tickets', 'account']) {
     const percent = await idlePercent(server, users[login])
     console.error(`idle: ${login}: ${percent.toFixed(2)} % of a core`)
-    mean[login] += percent / 2
+    samples[login].push(percent)
   }
-  record(`${IDLE_SUBSCRIBERS} idle subscribers with an account: CPU (% of a core)`, mean.account)
-  record(`${IDLE_SUBSCRIBERS} idle subscribers with tickets: CPU (% of a core)`, mean.tickets)
-  record('Idle CPU with tickets, relative to an account', mean.tickets / mean.account)
+  // The lower median, because the cold start and the scrubber's first pass each add half to one sample.
+  const [account, tickets] = [samples.account, samples.tickets].map(values => values.sort((a, b) => a - b)[1])
+  record(`${IDLE_SUBSCRIBERS} idle subscribers with an account: CPU (% of a core)`, account)
+  record(`${IDLE_SUBSCRIBERS} idle subscribers with tickets: CPU (% of a core)`, tickets)
+  record('Idle CPU with tickets, relative to an account', tickets / account)
   await stop(server)
 }
 
