@@ -151,12 +151,12 @@ public final class AccessControl implements AccessService, AutoCloseable {
 
     /** Reloads modified files. Call about once a second, from a thread that may block. */
     public synchronized void reloadChangedFiles() {
-        files.forEach(this::reload);
+        files.forEach(file -> reload(file, false));
     }
 
-    private synchronized void reload(WatchedFile<?> file) {
+    private synchronized void reload(WatchedFile<?> file, boolean isComplete) {
         AccountRegistry before = accounts.content();
-        if (file.poll()) {
+        if (file.poll(isComplete)) {
             version.incrementAndGet();
             if (file == accounts) {
                 accounts.content().changesSince(before).forEach(audit::add);
@@ -209,9 +209,8 @@ public final class AccessControl implements AccessService, AutoCloseable {
                             case SIGNING_KEYS -> keys;
                             case QUOTAS -> quotas;
                         };
-                // A file is loaded once two polls agree. This one was replaced atomically, so they need no pause.
-                reload(file);
-                reload(file);
+                // The store has replaced the file atomically.
+                reload(file, true);
             }
             return null;
         });

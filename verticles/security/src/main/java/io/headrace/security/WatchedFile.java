@@ -118,9 +118,14 @@ public final class WatchedFile<T> {
      * @return whether the content was replaced
      */
     public boolean poll() {
+        return poll(false);
+    }
+
+    /** Like {@link #poll()}, but loads a change at once if the caller knows that the file is complete. */
+    boolean poll(boolean isComplete) {
         try {
             byte[] current = source.read();
-            boolean isStable = isAtomic || Arrays.equals(current, lastRead);
+            boolean isStable = isComplete || isAtomic || Arrays.equals(current, lastRead);
             lastRead = current;
             if (!isStable || Arrays.equals(current, lastParsed)) {
                 return false;
