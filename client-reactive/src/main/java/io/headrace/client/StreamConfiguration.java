@@ -48,7 +48,10 @@ public final class StreamConfiguration {
         return retention;
     }
 
-    /** Returns labels for looking up streams within a scope. */
+    /**
+     * Returns labels for looking up streams within a scope. The server adds {@code headrace.whole-events} to a new stream of
+     * records, and keeps it in updates.
+     */
     public Set<String> tags() {
         return tags;
     }

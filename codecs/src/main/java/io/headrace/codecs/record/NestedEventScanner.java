@@ -62,17 +62,14 @@ public final class NestedEventScanner {
         return remaining == 0;
     }
 
-    /** Returns whether the bytes scanned so far end with a record's footer. */
-    public boolean isAtFooter() {
-        return RecordTrailer.isFooter(beforeWindow, (int) window);
-    }
-
     private boolean matches() {
         if (window >= 0 && window <= remaining) {
             hasHeaderOfLastRecord |= window == remaining && window >= RecordTrailer.MIN_BYTES;
             return search == Search.EVENTS;
         }
         // A footer at the end normally belongs to the event itself.
-        return search == Search.RECORDS && isAtFooter() && (remaining > 0 || hasHeaderOfLastRecord);
+        return search == Search.RECORDS
+                && RecordTrailer.isFooter(beforeWindow, (int) window)
+                && (remaining > 0 || hasHeaderOfLastRecord);
     }
 }

@@ -3,7 +3,6 @@ package io.headrace.engine.segments;
 
 import io.headrace.codecs.record.NestedEventScanner;
 import io.headrace.codecs.record.NestedEventScanner.Search;
-import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
@@ -19,10 +18,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lengths of appends are not stored, but every offset in the {@link TimeIndex} is the end of one. An event that
  * crosses such an offset has announced more bytes than its append had.
- *
- * <p>An incomplete append can also end inside a later value, whose remaining bytes then read as the start of another event. Both
- * events are valid, but the first has no metadata. {@link Search#EVENTS} therefore also reports each record that follows such an
- * event, because its key would give a ticket holder access to those bytes.
  */
 final class EventWalkStep implements ReplyTo<SegmentReply> {
     /** Listeners number their connections from 1. */
@@ -51,9 +46,6 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
 
     /** Set while the current event is being searched. */
     private @Nullable NestedEventScanner scanner;
-
-    /** Whether the current event might start inside a value. */
-    private boolean followsValue;
 
     /** @param boundary the next known event boundary after the start of the range */
     private EventWalkStep(
@@ -91,50 +83,7 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
             turn.replyAfter(segment.lastChangeFrame, replyTo, EventsWalked.invalid(from, boundary));
         } else {
             WalkEvents range = new WalkEvents(segment.name, from, until, command.search());
-            EventWalkStep step = new EventWalkStep(range, boundary, replyTo, turn);
-            if (range.search() == Search.EVENTS && segment.times.previousEventBoundary(from) != from) {
-                step.new PrecedingFooterReader().read();
-            } else {
-                step.read();
-            }
-        }
-    }
-
-    /** Starts the walk after reading the end of the previous event, even if that is marked as invalid. */
-    final class PrecedingFooterReader implements ReplyTo<SegmentReply> {
-        private final ByteBuf footer = Unpooled.buffer(RecordTrailer.FOOTER_BYTES);
-
-        private void read() {
-            int missing = RecordTrailer.FOOTER_BYTES - footer.readableBytes();
-            if (missing > 0 && offset >= missing) {
-                turn.executeLater(
-                        new SegmentCommand.Read(range.segment(), offset - missing, missing, NO_CONNECTION), this);
-            } else {
-                startWalk(missing == 0 && RecordTrailer.metadataLength(footer, RecordTrailer.FOOTER_BYTES) >= 0);
-            }
-        }
-
-        @Override
-        public void reply(SegmentReply reply) {
-            if (reply instanceof SegmentReply.Data read) {
-                ByteBuf data = read.data();
-                footer.writeBytes(data, data.readerIndex(), data.readableBytes());
-                data.release();
-                read();
-            } else {
-                // The bytes are truncated or damaged. The walk's own read reports any other error.
-                startWalk(false);
-            }
-        }
-
-        @Override
-        public void lost(String reason) {
-            replyTo.lost(reason);
-        }
-
-        private void startWalk(boolean followsRecord) {
-            followsValue = !followsRecord;
-            EventWalkStep.this.read();
+            new EventWalkStep(range, boundary, replyTo, turn).read();
         }
     }
 
@@ -206,10 +155,6 @@ final class EventWalkStep implements ReplyTo<SegmentReply> {
             if (!scanner.isFinished()) {
                 break;
             }
-            if (followsValue && scanner.isAtFooter()) {
-                return EventsWalked.invalid(offset, end);
-            }
-            followsValue = range.search() == Search.EVENTS && !scanner.isAtFooter();
             scanner = null;
             offset = end;
         }

@@ -125,7 +125,7 @@ final class SegmentReadHandler {
         ReplyCapacity capacity = ReplyCapacity.of(replyTo);
         int limit = Math.min(Math.min(command.maxLength(), MAX_LENGTH), capacity.availableBytes());
         DamagedRange invalid = damage.findInvalidEvent(segment.id, command.offset(), command.offset() + limit);
-        if (invalid != null && !(replyTo instanceof EventWalkStep.PrecedingFooterReader)) {
+        if (invalid != null) {
             if (invalid.from() <= command.offset()) {
                 turn.reply(replyTo, new SegmentReply.Damaged(invalid));
                 return;

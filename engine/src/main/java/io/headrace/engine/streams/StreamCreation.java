@@ -164,7 +164,9 @@ final class StreamCreation implements Workflow {
     }
 
     /** Starts the creation. Returns false if the configuration is invalid or the name has no segment numbers left. */
-    private static boolean begin(StreamName name, StreamConfiguration configuration, StreamsContext c) {
+    private static boolean begin(StreamName name, StreamConfiguration requested, StreamsContext c) {
+        StreamConfiguration configuration =
+                requested.storesRecords() && c.areAppendsChecked() ? requested.withWholeEvents() : requested;
         int first = c.state().firstNumber(name);
         int count = configuration.scaling().minSegments();
         if (!configuration.isValid() || (long) first + count > Integer.MAX_VALUE) {

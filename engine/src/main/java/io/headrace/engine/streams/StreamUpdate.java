@@ -35,8 +35,8 @@ final class StreamUpdate implements Workflow {
             return;
         }
         // The format is fixed, because running readers and writers rely on it. The Pravega client never sends it.
-        StreamConfiguration requested = command.configuration().withRecords(stream.configuration.storesRecords());
-        if (stream.isSealed()) {
+        StreamConfiguration requested = stream.configuration.updatedTo(command.configuration());
+        if (stream.isSealed() && !onlyAddsWholeEventsTag(stream.configuration, requested)) {
             c.reply(replyTo, UpdateStreamStatus.STREAM_SEALED);
         } else if (command.configuration().storesRecords() && !requested.storesRecords()) {
             c.fail(
@@ -67,6 +67,11 @@ final class StreamUpdate implements Workflow {
             c.park(subject, Event.UPDATED, replyTo);
             c.begin(subject, new UpdateStream(requested));
         }
+    }
+
+    /** Without this exception, the records of a sealed stream of an earlier version could never be read with tickets. */
+    private static boolean onlyAddsWholeEventsTag(StreamConfiguration current, StreamConfiguration requested) {
+        return !current.hasWholeEvents() && requested.equals(current.withWholeEvents());
     }
 
     private static boolean isWithinQuota(StreamData stream, StreamConfiguration requested, StreamsContext c) {

@@ -11,6 +11,7 @@ import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.Failed;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Gives handlers access to the state during one turn, and provides the operations that modify it or produce output. */
@@ -26,6 +27,7 @@ final class StreamsContext {
     private final CheckScheduler checks;
     private final Set<Subject> released;
     private final Supplier<Optional<String>> diskShortage;
+    private final BooleanSupplier areAppendsChecked;
 
     /** @param released collects the subjects whose work completes in this turn */
     StreamsContext(
@@ -36,7 +38,8 @@ final class StreamsContext {
             HeapQuota quota,
             CheckScheduler checks,
             Set<Subject> released,
-            Supplier<Optional<String>> diskShortage) {
+            Supplier<Optional<String>> diskShortage,
+            BooleanSupplier areAppendsChecked) {
         this.turn = turn;
         this.state = state;
         this.workflows = workflows;
@@ -45,6 +48,7 @@ final class StreamsContext {
         this.checks = checks;
         this.released = released;
         this.diskShortage = diskShortage;
+        this.areAppendsChecked = areAppendsChecked;
     }
 
     Turn<StreamCommand, StreamReply> turn() {
@@ -62,6 +66,11 @@ final class StreamsContext {
     /** See {@link StreamsMachine#setDiskShortage}. */
     Optional<String> diskShortage() {
         return diskShortage.get();
+    }
+
+    /** See {@link StreamsMachine#setAppendsChecked}. */
+    boolean areAppendsChecked() {
+        return areAppendsChecked.getAsBoolean();
     }
 
     HeapQuota quota() {

@@ -17,6 +17,7 @@ import io.headrace.engine.streams.api.InternalCommand;
 import io.headrace.engine.streams.api.SegmentCallSender;
 import io.headrace.engine.streams.api.StreamCallSender;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsBudgets;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +70,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final NodeBudget.Share cacheShare;
     private final CheckScheduler checks;
     private Supplier<Optional<String>> diskShortage = Optional::empty;
+    private BooleanSupplier areAppendsChecked = () -> false;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
 
@@ -172,6 +175,14 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         diskShortage = shortage;
     }
 
+    /**
+     * Adds the {@link StreamConfiguration#WHOLE_EVENTS_TAG} to new streams of records while a supplier, which runs on the
+     * event loop, confirms that all listeners reject incomplete events.
+     */
+    public void setAppendsChecked(BooleanSupplier condition) {
+        areAppendsChecked = condition;
+    }
+
     /** Returns a view of the segments that this state refers to, for offline repair. */
     public SegmentInventory inventory(SegmentInventory.RowReader reader) {
         return new SegmentInventory(state, reader, this::trim);
@@ -182,7 +193,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     private StreamsContext context(Turn<StreamCommand, StreamReply> turn) {
-        return new StreamsContext(turn, state, workflows, waiters, quota, checks, released, diskShortage);
+        return new StreamsContext(
+                turn, state, workflows, waiters, quota, checks, released, diskShortage, areAppendsChecked);
     }
 
     private void registerCommands() {

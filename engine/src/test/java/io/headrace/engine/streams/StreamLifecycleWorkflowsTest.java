@@ -59,6 +59,40 @@ class StreamLifecycleWorkflowsTest {
     }
 
     @Test
+    void tagsNewStreamsOfRecordsOnlyWhileAppendsAreChecked() {
+        StreamsHarness rig = new StreamsHarness();
+        StreamConfiguration records = fixed(1).withRecords(true);
+        StreamName checked = new StreamName("s", "checked");
+        StreamName values = new StreamName("s", "values");
+        rig.execute(new StreamCommand.CreateScope("s"));
+        rig.execute(new StreamCommand.CreateStream(S, records));
+
+        rig.machine.setAppendsChecked(() -> true);
+        rig.execute(new StreamCommand.CreateStream(S, records));
+        rig.execute(new StreamCommand.UpdateStream(S, records));
+        rig.execute(new StreamCommand.CreateStream(checked, records));
+        rig.execute(new StreamCommand.UpdateStream(checked, fixed(2)));
+        rig.execute(createStream(values, 1));
+
+        assertThat(StreamsFixtures.configuration(rig, S)).isEqualTo(records);
+        assertThat(StreamsFixtures.configuration(rig, checked))
+                .isEqualTo(fixed(2).withRecords(true).withWholeEvents());
+        assertThat(StreamsFixtures.configuration(rig, values)).isEqualTo(fixed(1));
+    }
+
+    @Test
+    void acceptsOnlyWholeEventsTagOnSealedStream() {
+        StreamsHarness rig = withStream(1);
+        rig.execute(new StreamCommand.SealStream(S));
+
+        assertThat(rig.execute(new StreamCommand.UpdateStream(S, fixed(2).withWholeEvents())))
+                .isEqualTo(UpdateStreamStatus.STREAM_SEALED);
+        assertThat(rig.execute(new StreamCommand.UpdateStream(S, fixed(1).withWholeEvents())))
+                .isEqualTo(UpdateStreamStatus.SUCCESS);
+        assertThat(StreamsFixtures.configuration(rig, S)).isEqualTo(fixed(1).withWholeEvents());
+    }
+
+    @Test
     void appliesPolicyAndRolloverToSegments() {
         StreamsHarness rig = withStream(1);
         StreamName b = new StreamName("s", "b");

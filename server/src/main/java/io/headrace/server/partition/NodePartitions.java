@@ -20,6 +20,7 @@ import io.headrace.server.settings.Settings;
 import io.headrace.server.storage.LongTermStorage;
 import io.headrace.verticles.cluster.ClusterMetadata;
 import io.headrace.verticles.cluster.ClusterPartitions;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.PartitionRouter;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.vertx.core.Future;
@@ -208,6 +209,7 @@ public final class NodePartitions {
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);
         machine.setDiskShortage(diskShortage);
+        machine.setAppendsChecked(() -> streams.featureLevel().supports(FeatureLevel.V0_5));
         return machine;
     }
 }

@@ -111,38 +111,6 @@ final class InvalidEventsTest extends CommandTest {
                 .containsExactly("before", "after");
     }
 
-    /**
-     * An incomplete append ends inside the next value, at bytes that look like a header. The rest of that value and a later append
-     * then form a valid record. The first part may have been reported already, because it encloses a record.
-     */
-    @ParameterizedTest
-    @CsvSource({"0, false", "3000000, false", "0, true"})
-    void reportsAndSkipsRecordThatStartsInsideValue(int paddingBytes, boolean isFirstPartReported) {
-        String stream = createStream("t", 1, "before");
-        byte[] secret = ("secret" + "x".repeat(paddingBytes)).getBytes(UTF_8);
-        byte[] trailer = trailer("ann");
-        ByteBuf absorbed = Unpooled.buffer();
-        if (isFirstPartReported) {
-            EventFrames.write(absorbed, new byte[1], trailer("bob"));
-        }
-        absorbed.writeLong(1 + EventFrames.HEADER_BYTES + secret.length).writeByte('x');
-        ByteBuf events = Unpooled.buffer();
-        EventFrames.write(events, ByteBufUtil.getBytes(absorbed));
-        EventFrames.write(events, secret, trailer);
-        EventFrames.write(events, "after".getBytes(UTF_8), trailer("bob"));
-        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
-            client.byteWriter(StreamName.of(stream)).write(events.nioBuffer()).blockingAwait();
-        }
-
-        assertThat(run("verify --events " + stream).exitCode()).isEqualTo(isFirstPartReported ? 1 : 0);
-        Outcome verified = run("verify --strict --events " + stream);
-        ok("damage skip " + stream);
-        assertThat(ok("read " + stream).out()).contains("before", "after").doesNotContain("secret");
-        assertThat(verified.exitCode()).isOne();
-        assertThat(verified.out()).doesNotContainPattern("damaged bytes +0 B");
-        ok("verify --strict --events " + stream);
-    }
-
     /** An earlier version accepted the transaction's bytes, which would enclose the events after its commit. */
     @Test
     void keepsInvalidEventOfOpenTransactionMarkedAfterCommit() throws IOException {

@@ -22,6 +22,11 @@ public record TicketGrant(TicketTarget target, KeySelection keys, boolean mayRea
         return new TicketGrant(target.withId(id), keys, mayRead, mayWrite);
     }
 
+    /** Returns whether the holder may read only some keys of a stream. */
+    public boolean readsStreamByKey() {
+        return allows(Operation.READ_STREAM) && !keys.equals(KeySelection.ALL);
+    }
+
     /** Returns the actions that the issuer must be allowed to perform. */
     public List<Action> actions() {
         return Stream.of(Operation.values())

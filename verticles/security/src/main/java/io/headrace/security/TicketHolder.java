@@ -87,12 +87,14 @@ public final class TicketHolder implements Principal {
                 .toList();
     }
 
-    /** Returns the error for presenting this ticket after the deletion of a target. */
-    public LoginFailedException deletedError(TicketTarget target) {
-        return new LoginFailedException(
-                LoginFailedException.Reason.CREDENTIALS,
-                "ticket has ended because " + target + " was deleted; obtain a new ticket",
-                id());
+    /** Returns the error for presenting this ticket when it is no longer valid. */
+    public LoginFailedException loginError(String message) {
+        return new LoginFailedException(LoginFailedException.Reason.CREDENTIALS, message, id());
+    }
+
+    /** Returns whether a grant on a target {@linkplain TicketGrant#readsStreamByKey reads a stream by key}. */
+    public boolean readsByKey(TicketTarget target) {
+        return grants.stream().anyMatch(grant -> grant.target().equals(target) && grant.readsStreamByKey());
     }
 
     /** Returns the subject whose revocation the listener must report to {@link #end}. */
@@ -103,12 +105,6 @@ public final class TicketHolder implements Principal {
     /** Returns whether a stored revocation of the subject came after this ticket; see {@link AccessService#issueTicket}. */
     public boolean isRevokedBy(long revocation) {
         return revocation > lastRevocation;
-    }
-
-    /** Returns the error for presenting this ticket after the revocation of its subject. */
-    public LoginFailedException revokedError() {
-        return new LoginFailedException(
-                LoginFailedException.Reason.CREDENTIALS, "ticket was revoked; obtain a new ticket", id());
     }
 
     /** Makes the ticket expire. */

@@ -93,7 +93,7 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
         return entries.get(holder.ticketSubject().revocationKey())
                 .recover(cause -> unavailable("verify the ticket"))
                 .compose(revocation -> holder.isRevokedBy(revocation)
-                        ? Future.failedFuture(holder.revokedError())
+                        ? Future.failedFuture(holder.loginError("ticket was revoked; obtain a new ticket"))
                         : Future.succeededFuture());
     }
 

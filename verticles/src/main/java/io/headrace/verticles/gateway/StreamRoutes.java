@@ -171,9 +171,7 @@ final class StreamRoutes {
 
     /** Describes a stream after a successful change, which a failure to fetch its ID must not turn into an error. */
     private Future<JsonObject> describeChanged(StreamName stream, StreamConfiguration configuration) {
-        return configuration(stream)
-                .map(found -> StreamJson.of(new StreamReply.Configuration(stream, configuration, found.identity())))
-                .otherwise(failure -> StreamJson.of(stream, configuration));
+        return configuration(stream).map(StreamJson::of).otherwise(failure -> StreamJson.of(stream, configuration));
     }
 
     private Future<ApiResponse> update(RoutingContext context) {
@@ -181,9 +179,8 @@ final class StreamRoutes {
         JsonBody body = AdminApi.body(context).allowOnly(StreamJson.FIELDS);
         StreamConfiguration requested = StreamJson.read(body);
         Future<ApiResponse> done = configuration(stream).compose(current -> {
-            StreamConfiguration configuration =
-                    requested.withRecords(current.configuration().storesRecords());
-            if (body.has(StreamJson.FORMAT) && !configuration.equals(requested)) {
+            StreamConfiguration configuration = current.configuration().updatedTo(requested);
+            if (body.has(StreamJson.FORMAT) && configuration.storesRecords() != requested.storesRecords()) {
                 throw new ProblemException(
                         409,
                         "the format of stream " + stream + " cannot be changed to " + body.text(StreamJson.FORMAT)

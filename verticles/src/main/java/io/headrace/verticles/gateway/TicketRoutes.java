@@ -188,6 +188,9 @@ final class TicketRoutes {
                 throw ProblemException.badRequest("cannot limit a ticket to keys of " + grant.target()
                         + ", because it stores none; use a stream with the format records");
             }
+            if (!found.separatesKeys() && grant.readsStreamByKey()) {
+                throw new ProblemException(412, TicketTargetMonitor.describeUncheckedAppends(grant.target()));
+            }
             return grant.boundTo(found.id());
         });
     }

@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.formats.ProblemException;
@@ -17,13 +18,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Ends tickets whose streams or tables have been deleted. Confined to the event loop of one gateway instance. */
+/**
+ * Checks the streams and tables of tickets, and ends those whose target has been deleted. Confined to the event loop of one
+ * gateway instance.
+ */
 final class TicketTargetMonitor implements PermissionWatcher.Monitor {
     private static final int TICKS_PER_LISTING = 2;
     private static final int LISTING_TIMEOUT_SECONDS = 5;
 
-    /** @param hasKeys false for a stream of values */
-    record Description(String id, boolean hasKeys) {}
+    /**
+     * @param hasKeys false for a stream of values
+     * @param separatesKeys false if a record may contain bytes that were appended for another key
+     */
+    record Description(String id, boolean hasKeys, boolean separatesKeys) {
+        private static final Description MISSING = new Description("", false, false);
+    }
 
     private final Context loop;
     private final GatewayCommandSender partitions;
@@ -47,7 +56,7 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
                         if (identity == null) {
                             throw new ProblemException(404, target + " does not exist");
                         }
-                        return new Description(identity.id().toString(), true);
+                        return new Description(identity.id().toString(), true, true);
                     });
         }
         return partitions
@@ -56,18 +65,26 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
                         StreamReply.Configuration.class)
                 .map(stream -> new Description(
                         stream.identity().id().toString(),
-                        stream.configuration().storesRecords()));
+                        stream.configuration().storesRecords(),
+                        stream.configuration().hasWholeEvents()));
+    }
+
+    /** Explains why a ticket cannot read a stream that does not {@linkplain Description#separatesKeys separate keys}. */
+    static String describeUncheckedAppends(TicketTarget target) {
+        return "a ticket cannot read " + target + " by key, because an earlier version may have stored incomplete"
+                + " events in it; if its producers were trusted, add the tag " + StreamConfiguration.WHOLE_EVENTS_TAG
+                + " to the stream";
     }
 
     private static boolean hasStatus(Throwable cause, int status) {
         return cause instanceof ProblemException problem && problem.status() == status;
     }
 
-    /** Returns the ID of what has the target's name now, or an empty string if nothing has. */
-    private Future<String> currentId(TicketTarget target) {
+    private Future<Description> describeOrMissing(TicketTarget target) {
         return onLoop(describe(target))
-                .map(Description::id)
-                .recover(cause -> hasStatus(cause, 404) ? Future.succeededFuture("") : Future.failedFuture(cause));
+                .recover(cause -> hasStatus(cause, 404)
+                        ? Future.succeededFuture(Description.MISSING)
+                        : Future.failedFuture(cause));
     }
 
     /** Without a context, a future would report its timeout on another thread. */
@@ -75,8 +92,8 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
         return Future.fromCompletionStage(future.toCompletionStage(), loop);
     }
 
-    private SharedLookups<TicketTarget, String> idsOf(TicketTarget target) {
-        return byPartition.computeIfAbsent(partitions.partitionOf(target.scope()), PartitionTargets::new).ids;
+    private SharedLookups<TicketTarget, Description> lookupsOf(TicketTarget target) {
+        return byPartition.computeIfAbsent(partitions.partitionOf(target.scope()), PartitionTargets::new).lookups;
     }
 
     /** Checks a ticket that has just been presented. Fails with {@link LoginFailedException} if it has ended. */
@@ -86,13 +103,20 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
     }
 
     private Future<Void> verify(TicketHolder holder, TicketTarget target) {
-        return idsOf(target)
+        return lookupsOf(target)
                 .get(target.withId(""))
                 .recover(cause -> Future.failedFuture(new ProblemException(
                         503, "cannot verify the ticket while " + target + " is unavailable; retry later")))
-                .compose(id -> id.equals(target.id())
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(holder.deletedError(target)));
+                .compose(found -> {
+                    if (!found.id().equals(target.id())) {
+                        return Future.failedFuture(holder.loginError(
+                                "ticket has ended because " + target + " was deleted; obtain a new ticket"));
+                    }
+                    // An earlier version may have issued the ticket.
+                    return found.separatesKeys() || !holder.readsByKey(target)
+                            ? Future.succeededFuture()
+                            : Future.failedFuture(holder.loginError(describeUncheckedAppends(target)));
+                });
     }
 
     /** A ticket in use stays valid while a partition is unavailable, so that a failover disconnects nobody. */
@@ -106,8 +130,8 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
     }
 
     private Runnable watch(TicketHolder holder, TicketTarget target, Runnable onEnded) {
-        return idsOf(target).watch(target.withId(""), id -> {
-            if (!id.equals(target.id())) {
+        return lookupsOf(target).watch(target.withId(""), found -> {
+            if (!found.id().equals(target.id())) {
                 holder.end();
                 onEnded.run();
             }
@@ -123,8 +147,8 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
 
     private final class PartitionTargets {
         private final int partition;
-        private final SharedLookups<TicketTarget, String> ids =
-                new SharedLookups<>(TicketTargetMonitor.this::currentId);
+        private final SharedLookups<TicketTarget, Description> lookups =
+                new SharedLookups<>(TicketTargetMonitor.this::describeOrMissing);
         private StreamCommand.ListDeletions next = new StreamCommand.ListDeletions(0, 0);
         private boolean isListing;
 
@@ -133,13 +157,13 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
         }
 
         void listDeletions() {
-            if (isListing || !ids.hasWatchers()) {
+            if (isListing || !lookups.hasWatchers()) {
                 return;
             }
             if (!partitions.featureLevel().supports(FeatureLevel.V0_5)) {
                 // The owner may be an older node, which keeps no list.
-                ids.invalidateAll();
-                ids.refresh();
+                lookups.invalidateAll();
+                lookups.refresh();
                 return;
             }
             isListing = true;
@@ -150,18 +174,18 @@ final class TicketTargetMonitor implements PermissionWatcher.Monitor {
                         if (listed.succeeded()) {
                             invalidate(listed.result());
                         }
-                        ids.refresh();
+                        lookups.refresh();
                     });
         }
 
         private void invalidate(StreamReply.Deletions deletions) {
             next = new StreamCommand.ListDeletions(deletions.owner(), deletions.count());
             if (!deletions.complete()) {
-                ids.invalidateAll();
+                lookups.invalidateAll();
             }
             for (StreamName name : deletions.names()) {
-                ids.invalidate(new TicketTarget(false, name.scope(), name.stream(), ""));
-                ids.invalidate(new TicketTarget(true, name.scope(), name.stream(), ""));
+                lookups.invalidate(new TicketTarget(false, name.scope(), name.stream(), ""));
+                lookups.invalidate(new TicketTarget(true, name.scope(), name.stream(), ""));
             }
         }
     }

@@ -2,13 +2,16 @@
 package io.headrace.verticles.gateway;
 
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.name.Slots;
 import io.headrace.codecs.record.KeySelection;
+import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamCommand;
+import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.AccessService;
@@ -79,6 +82,8 @@ final class PermissionWatcherTest {
     private boolean isAvailable = true;
     private boolean isUpgraded = true;
     private CompletableFuture<?> storeDelay = CompletableFuture.completedFuture(ID);
+    private StreamConfiguration records =
+            StreamConfiguration.of(ScalingPolicy.fixed(1)).withRecords(true);
     private int tests;
     private int lookups;
     private int listings;
@@ -112,7 +117,7 @@ final class PermissionWatcherTest {
     @BeforeEach
     void open(Vertx vertx, @TempDir Path directory) {
         access = new TestAccess(directory);
-        access.add("site", "prn::*,READ");
+        access.add("site", "prn::*,READ_UPDATE");
         site = access.control
                 .authenticate(null, "site", "")
                 .toCompletableFuture()
@@ -225,6 +230,20 @@ final class PermissionWatcherTest {
     }
 
     @Test
+    void refusesReadingByKeyUntilStreamHasWholeEvents() {
+        TicketTarget stream = new TicketTarget(false, "s", "t", ID.toString());
+        KeySelection ann = KeySelection.key(UTF_8.encode("ann"));
+        TicketHolder reader = holder(ticket(0, new TicketGrant(stream, ann, true, false)));
+
+        assertThatThrownBy(() -> await(() -> targets.verify(reader))).hasMessageContaining("headrace.whole-events");
+        await(() -> targets.verify(holder(ticket(0, new TicketGrant(stream, ann, false, true)))));
+        await(() -> targets.verify(holder(ticket(0, new TicketGrant(stream, KeySelection.ALL, true, true)))));
+
+        records = records.withWholeEvents();
+        await(() -> targets.verify(reader));
+    }
+
+    @Test
     void refusesTicketsWhileRevocationsAreUnavailable() {
         isAvailable = false;
 
@@ -305,6 +324,9 @@ final class PermissionWatcherTest {
             return new StreamReply.Deletions(owner, deleted.size(), isComplete, names);
         }
         lookups++;
+        if (command instanceof StreamCommand.GetStreamConfiguration get) {
+            return new StreamReply.Configuration(get.stream(), records, new StreamReply.Identity(ID, 0));
+        }
         return deleted.contains(new StreamName("s", ((StreamCommand.GetTableConfiguration) command).table()))
                 ? new StreamReply.Table(StreamReply.TableStatus.TABLE_NOT_FOUND, null, null)
                 : new StreamReply.Table(StreamReply.TableStatus.SUCCESS, null, new StreamReply.Identity(ID, 0));
@@ -312,8 +334,11 @@ final class PermissionWatcherTest {
 
     /** Returns a ticket that expires after {@code number + 1} hours. */
     private String ticket(int number) {
-        TicketGrant grant =
-                new TicketGrant(new TicketTarget(true, "s", "" + number, ID.toString()), KeySelection.ALL, true, false);
+        TicketTarget table = new TicketTarget(true, "s", "" + number, ID.toString());
+        return ticket(number, new TicketGrant(table, KeySelection.ALL, true, false));
+    }
+
+    private String ticket(int number, TicketGrant grant) {
         long end = access.control.clock().millis() + TimeUnit.HOURS.toMillis(number + 1L);
         return access.control
                 .issueTicket(site, "" + number, Quota.UNLIMITED, 0, List.of(grant), end)
@@ -321,10 +346,12 @@ final class PermissionWatcherTest {
     }
 
     private TicketHolder holder(int number) {
-        return (TicketHolder) access.control
-                .authenticateTicket(ticket(number))
-                .toCompletableFuture()
-                .join();
+        return holder(ticket(number));
+    }
+
+    private TicketHolder holder(String ticket) {
+        return (TicketHolder)
+                access.control.authenticateTicket(ticket).toCompletableFuture().join();
     }
 
     private void connect(int number) {

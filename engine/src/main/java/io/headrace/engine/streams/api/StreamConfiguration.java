@@ -23,11 +23,17 @@ public record StreamConfiguration(
         long rolloverBytes,
         @Since(3) boolean storesRecords) {
 
-    /** Maximum number of tags per stream. */
+    /** Maximum number of tags per stream. A stream of records reserves one for the {@link #WHOLE_EVENTS_TAG}. */
     public static final int MAX_TAGS = 127;
 
     /** Maximum tag length in characters. */
     public static final int MAX_TAG_LENGTH = 255;
+
+    /**
+     * Marks a stream of records in which every append consisted of whole events, so that no record contains bytes of another
+     * producer. Versions up to 0.4.0 did not check this. As a tag, it is copied by mirrors and can be set before an upgrade.
+     */
+    public static final String WHOLE_EVENTS_TAG = "headrace.whole-events";
 
     public StreamConfiguration {
         tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
@@ -53,7 +59,7 @@ public record StreamConfiguration(
                 && rolloverBytes >= 0
                 && timestampAggregationTimeoutMillis >= 0
                 && (retention == null || (retention.min() >= 0 && retention.min() <= retention.max()))
-                && tags.size() <= MAX_TAGS
+                && tags.size() + (storesRecords && !hasWholeEvents() ? 1 : 0) <= MAX_TAGS
                 && tags.stream().allMatch(tag -> tag.length() <= MAX_TAG_LENGTH);
     }
 
@@ -64,6 +70,24 @@ public record StreamConfiguration(
     public StreamConfiguration withTags(SortedSet<String> newTags) {
         return new StreamConfiguration(
                 scaling, retention, timestampAggregationTimeoutMillis, newTags, rolloverBytes, storesRecords);
+    }
+
+    /** Returns whether the stream has the {@link #WHOLE_EVENTS_TAG}. */
+    public boolean hasWholeEvents() {
+        return tags.contains(WHOLE_EVENTS_TAG);
+    }
+
+    /** Returns this configuration with the {@link #WHOLE_EVENTS_TAG} added. */
+    public StreamConfiguration withWholeEvents() {
+        SortedSet<String> extended = new TreeSet<>(tags);
+        extended.add(WHOLE_EVENTS_TAG);
+        return withTags(extended);
+    }
+
+    /** Returns the result of an update, which neither changes the format nor removes the {@link #WHOLE_EVENTS_TAG}. */
+    public StreamConfiguration updatedTo(StreamConfiguration requested) {
+        StreamConfiguration updated = requested.withRecords(storesRecords);
+        return hasWholeEvents() ? updated.withWholeEvents() : updated;
     }
 
     public StreamConfiguration withRecords(boolean isEnabled) {

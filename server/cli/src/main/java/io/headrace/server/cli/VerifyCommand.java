@@ -34,7 +34,7 @@ final class VerifyCommand implements Callable<Integer> {
     @Option(
             names = "--strict",
             description =
-                    "With --events, also reports events that may contain all or part of an event without record metadata. Valid events can match.")
+                    "With --events, also reports events that contain events without record metadata. Binary values can match by chance.")
     private boolean isStrict;
 
     @Override

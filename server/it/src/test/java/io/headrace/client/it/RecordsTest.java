@@ -279,13 +279,15 @@ final class RecordsTest extends ClientTest {
     }
 
     @Test
-    void neverChangesFormat() {
+    void neverChangesFormatOrRemovesWholeEventsTag() {
         StreamName records = recordStream(1);
         admin.updateStream(records, StreamConfiguration.fixed(1).withTags("tag"))
                 .blockingAwait();
         admin.updateStream(records, StreamConfiguration.fixed(2)).blockingAwait();
         assertThat(admin.configuration(records).blockingGet())
-                .isEqualTo(StreamConfiguration.fixed(2).withFormat(StreamFormat.RECORDS));
+                .isEqualTo(StreamConfiguration.fixed(2)
+                        .withFormat(StreamFormat.RECORDS)
+                        .withTags("headrace.whole-events"));
 
         assertThatThrownBy(() -> admin.updateStream(
                                 stream("values", 1),

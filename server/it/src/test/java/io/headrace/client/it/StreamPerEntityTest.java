@@ -87,7 +87,7 @@ final class StreamPerEntityTest extends ClientTest {
                 .blockingAwait();
 
         assertThat(readAll(order)).hasSize(20).doesNotHaveDuplicates();
-        assertThat(admin.configuration(order).blockingGet()).isEqualTo(settings);
+        assertThat(admin.configuration(order).blockingGet()).isEqualTo(settings.withTags("t", "headrace.whole-events"));
         assertThat(admin.describeScope(scope).blockingGet())
                 .isEqualTo(new ScopeDescription(CREATING.withCreateOnAppend(settings), 1));
     }
