@@ -146,9 +146,12 @@ final class StreamCreation implements Workflow {
             ReplyTo<? super StreamReply> replyTo,
             StreamsContext c) {
         StreamData stream = c.state().stream(name);
+        boolean isChecked = configuration.storesRecords() && c.areAppendsChecked();
         if (stream != null) {
             replyWhenCreated(stream, replyTo, c);
-        } else if (begin(name, configuration, c)) {
+        } else if (isChecked && StreamUpdate.lacksRoomForTag(configuration)) {
+            StreamUpdate.failTagLimit(name, replyTo, c);
+        } else if (begin(name, isChecked ? configuration.withWholeEvents() : configuration, c)) {
             c.park(new Subject.OfStream(name), Event.CREATED, replyTo);
         } else {
             c.reply(replyTo, CreateStreamStatus.FAILURE);
@@ -164,9 +167,7 @@ final class StreamCreation implements Workflow {
     }
 
     /** Starts the creation. Returns false if the configuration is invalid or the name has no segment numbers left. */
-    private static boolean begin(StreamName name, StreamConfiguration requested, StreamsContext c) {
-        StreamConfiguration configuration =
-                requested.storesRecords() && c.areAppendsChecked() ? requested.withWholeEvents() : requested;
+    private static boolean begin(StreamName name, StreamConfiguration configuration, StreamsContext c) {
         int first = c.state().firstNumber(name);
         int count = configuration.scaling().minSegments();
         if (!configuration.isValid() || (long) first + count > Integer.MAX_VALUE) {

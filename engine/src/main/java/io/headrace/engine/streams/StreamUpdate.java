@@ -36,7 +36,7 @@ final class StreamUpdate implements Workflow {
         }
         // The format is fixed, because running readers and writers rely on it. The Pravega client never sends it.
         StreamConfiguration requested = stream.configuration.updatedTo(command.configuration());
-        if (stream.isSealed() && !onlyAddsWholeEventsTag(stream.configuration, requested)) {
+        if (stream.isSealed() && !addsWholeEventsTag(stream.configuration, requested)) {
             c.reply(replyTo, UpdateStreamStatus.STREAM_SEALED);
         } else if (command.configuration().storesRecords() && !requested.storesRecords()) {
             c.fail(
@@ -44,6 +44,8 @@ final class StreamUpdate implements Workflow {
                     Code.INVALID_ARGUMENT,
                     "the format of stream " + stream.name()
                             + " is values and cannot be changed; create a new stream with the format records");
+        } else if (lacksRoomForTag(command.configuration()) && requested.hasWholeEvents()) {
+            failTagLimit(stream.name(), replyTo, c);
         } else if (!requested.isValid()) {
             c.reply(replyTo, UpdateStreamStatus.FAILURE);
         } else if (stream.work instanceof UpdateStream || stream.work instanceof ResplitStream) {
@@ -70,8 +72,21 @@ final class StreamUpdate implements Workflow {
     }
 
     /** Without this exception, the records of a sealed stream of an earlier version could never be read with tickets. */
-    private static boolean onlyAddsWholeEventsTag(StreamConfiguration current, StreamConfiguration requested) {
-        return !current.hasWholeEvents() && requested.equals(current.withWholeEvents());
+    private static boolean addsWholeEventsTag(StreamConfiguration current, StreamConfiguration requested) {
+        return !current.hasWholeEvents() && requested.hasWholeEvents() && requested.equalsIgnoringTags(current);
+    }
+
+    /** Returns whether the whole-events tag would exceed the limit of an otherwise valid configuration. */
+    static boolean lacksRoomForTag(StreamConfiguration requested) {
+        return requested.isValid() && !requested.withWholeEvents().isValid();
+    }
+
+    static void failTagLimit(StreamName stream, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        c.fail(
+                replyTo,
+                Code.INVALID_ARGUMENT,
+                "stream " + stream + " can have at most " + StreamConfiguration.MAX_TAGS + " tags, including "
+                        + StreamConfiguration.WHOLE_EVENTS_TAG + "; remove one");
     }
 
     private static boolean isWithinQuota(StreamData stream, StreamConfiguration requested, StreamsContext c) {

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class StreamLifecycleWorkflowsTest {
@@ -78,6 +79,28 @@ class StreamLifecycleWorkflowsTest {
         assertThat(StreamsFixtures.configuration(rig, checked))
                 .isEqualTo(fixed(2).withRecords(true).withWholeEvents());
         assertThat(StreamsFixtures.configuration(rig, values)).isEqualTo(fixed(1));
+    }
+
+    @Test
+    void appliesTagLimitOnlyToStreamsThatGetWholeEventsTag() {
+        StreamsHarness rig = new StreamsHarness();
+        StreamConfiguration records = fixed(1).withRecords(true);
+        StreamConfiguration full = records.withTags(new TreeSet<>(IntStream.range(0, StreamConfiguration.MAX_TAGS)
+                .mapToObj(Integer::toString)
+                .toList()));
+        StreamName checked = new StreamName("s", "checked");
+        rig.execute(new StreamCommand.CreateScope("s"));
+        assertThat(rig.execute(new StreamCommand.CreateStream(S, full))).isEqualTo(CreateStreamStatus.SUCCESS);
+
+        rig.machine.setAppendsChecked(() -> true);
+        assertThat(rig.execute(new StreamCommand.UpdateStream(S, full))).isEqualTo(UpdateStreamStatus.SUCCESS);
+        assertThat(rig.execute(new StreamCommand.CreateStream(checked, full)))
+                .asString()
+                .contains("at most 127 tags");
+        rig.execute(new StreamCommand.CreateStream(checked, records));
+        assertThat(rig.execute(new StreamCommand.UpdateStream(checked, full)))
+                .asString()
+                .contains("at most 127 tags");
     }
 
     @Test

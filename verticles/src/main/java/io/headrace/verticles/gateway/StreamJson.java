@@ -142,8 +142,8 @@ final class StreamJson {
         if (!configuration.isValid()) {
             throw ProblemException.badRequest("invalid stream configuration: at most " + StreamConfiguration.MAX_TAGS
                     + " tags of at most " + StreamConfiguration.MAX_TAG_LENGTH
-                    + " characters are allowed (one less for records), and retentionPolicy.maxValue must not be"
-                    + " less than retentionPolicy.value");
+                    + " characters are allowed, and retentionPolicy.maxValue must not be less than"
+                    + " retentionPolicy.value");
         }
         return configuration;
     }

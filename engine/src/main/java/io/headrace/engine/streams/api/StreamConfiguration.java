@@ -23,7 +23,7 @@ public record StreamConfiguration(
         long rolloverBytes,
         @Since(3) boolean storesRecords) {
 
-    /** Maximum number of tags per stream. A stream of records reserves one for the {@link #WHOLE_EVENTS_TAG}. */
+    /** Maximum number of tags per stream, including the {@link #WHOLE_EVENTS_TAG}. */
     public static final int MAX_TAGS = 127;
 
     /** Maximum tag length in characters. */
@@ -59,7 +59,7 @@ public record StreamConfiguration(
                 && rolloverBytes >= 0
                 && timestampAggregationTimeoutMillis >= 0
                 && (retention == null || (retention.min() >= 0 && retention.min() <= retention.max()))
-                && tags.size() + (storesRecords && !hasWholeEvents() ? 1 : 0) <= MAX_TAGS
+                && tags.size() <= MAX_TAGS
                 && tags.stream().allMatch(tag -> tag.length() <= MAX_TAG_LENGTH);
     }
 
