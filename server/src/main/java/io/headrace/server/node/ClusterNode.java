@@ -254,6 +254,7 @@ public final class ClusterNode {
         health.addSource(bookies::problems);
         health.addSource(condition::problems);
         health.addSource(monitor::problems);
+        connection.accounts().ifPresent(accounts -> health.addSource(accounts::problems));
         NodeMetrics metrics = server.metrics();
         metrics.metrics().add(condition::addTo);
         metrics.metrics().add(bookies::addTo);

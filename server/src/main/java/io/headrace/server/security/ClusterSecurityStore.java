@@ -1,22 +1,25 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.security;
 
-import io.headrace.client.UnavailableException;
 import io.headrace.persistence.bookkeeper.SharedZnode;
 import io.headrace.persistence.bookkeeper.ZooKeeperSession;
 import io.headrace.platform.DaemonThreads;
 import io.headrace.security.FileSecurityStore;
 import io.headrace.security.SecurityDocuments;
 import io.headrace.security.SecurityStore;
+import io.headrace.server.health.Problem;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.verticles.host.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -39,14 +42,21 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     private static final int MAINTENANCE_MILLIS = 1_000;
     private static final int MAX_LISTED_DIFFERENCES = 10;
     private static final int SESSION_MILLIS = 10_000;
+    private static final int COPY_TIMEOUT_SECONDS = 10;
 
-    /** One thread follows ZooKeeper while the other may wait for long-term storage. */
-    private final ScheduledExecutorService executor =
-            Executors.newScheduledThreadPool(2, DaemonThreads.factory("cluster-accounts"));
+    private final ScheduledExecutorService follower =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("cluster-accounts"));
+
+    /** Has its own thread, because it may wait for long-term storage. */
+    private final ScheduledExecutorService copier =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("cluster-accounts-backup"));
 
     private final SharedZnode znode;
     private final AtomicReference<@Nullable SecurityState> latest = new AtomicReference<>();
     private volatile Supplier<FeatureLevel> featureLevel = () -> FeatureLevel.LATEST;
+
+    /** Null unless this process is a node. */
+    private volatile @Nullable Maintenance maintenance;
 
     /** Computes the next documents from the current ones. */
     @FunctionalInterface
@@ -91,6 +101,9 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
             Optional<SecurityState> copy =
                     backup.readNewerThan(current.map(SecurityState::generation).orElse(0L));
             if (copy.isPresent()) {
+                LOG.warn(
+                        "Restoring the accounts as of {} from long-term storage",
+                        Instant.ofEpochMilli(copy.get().generation()));
                 String keys =
                         current.map(state -> state.documents().signingKeys()).orElse("");
                 return Optional.of(
@@ -102,8 +115,19 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
             requireSameAs(files);
         }
         follow();
-        var unused = executor.scheduleWithFixedDelay(
-                new Maintenance(backup, files), 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+        maintenance = new Maintenance(backup, files);
+        var unused = copier.scheduleWithFixedDelay(maintenance, 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Reports a change that this node cannot copy to long-term storage. */
+    public List<Problem> problems() {
+        Maintenance running = maintenance;
+        return running == null || !running.isBehind()
+                ? List.of()
+                : List.of(new Problem(
+                        Problem.Kind.STORAGE_FAILS,
+                        "accounts",
+                        "the latest change of the accounts is not in long-term storage, so a rebuild would undo it"));
     }
 
     private static SecurityDocuments readSeed(FileSecurityStore files) throws IOException {
@@ -172,6 +196,20 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                     current.orElseThrow(ClusterSecurityStore::noAccounts).documents();
             return Optional.of(documents.with(document, edit.apply(documents.get(document))));
         });
+        Maintenance running = maintenance;
+        // The change comes first, so that a user can be removed during an outage of the storage.
+        if (running != null && !awaitCopy(running)) {
+            throw new UnavailableException(
+                    "the change is in effect, but is not in long-term storage yet, so a rebuild would undo it;"
+                            + " the nodes retry, and headrace cluster status lists a problem until they succeed",
+                    null);
+        }
+    }
+
+    private boolean awaitCopy(Maintenance running) {
+        return CompletableFuture.supplyAsync(running::copy, copier)
+                .completeOnTimeout(false, COPY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
     }
 
     private void change(Change change) throws IOException {
@@ -223,7 +261,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     }
 
     private void follow() {
-        var unused = executor.scheduleWithFixedDelay(this::refresh, 0, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = follower.scheduleWithFixedDelay(this::refresh, 0, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void refresh() {
@@ -251,7 +289,8 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
 
     @Override
     public void close() {
-        executor.shutdownNow();
+        follower.shutdownNow();
+        copier.shutdownNow();
         znode.close();
     }
 
@@ -261,7 +300,10 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
         private final FileSecurityStore files;
         private final Map<Document, Long> modified = new EnumMap<>(Document.class);
         private long backedUp;
-        private boolean hasFailed;
+        private volatile boolean hasFailed;
+
+        /** The {@link System#nanoTime} at which the running copy started, if any. */
+        private volatile OptionalLong copyStart = OptionalLong.empty();
 
         Maintenance(AccountBackup backup, FileSecurityStore files) {
             this.backup = backup;
@@ -280,6 +322,12 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                             files.pathOf(document));
                 }
             }
+            var unused = copy();
+        }
+
+        /** Returns whether long-term storage now has the latest state. */
+        boolean copy() {
+            copyStart = OptionalLong.of(System.nanoTime());
             try {
                 SecurityState state = current();
                 if (state.generation() != backedUp) {
@@ -288,11 +336,20 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                 }
                 hasFailed = false;
             } catch (IOException | RuntimeException e) {
-                if (!hasFailed && !executor.isShutdown()) {
+                if (!hasFailed && !copier.isShutdown()) {
                     LOG.warn("Failed to copy the accounts to long-term storage, will retry: {}", e.getMessage());
                 }
                 hasFailed = true;
             }
+            copyStart = OptionalLong.empty();
+            return !hasFailed;
+        }
+
+        boolean isBehind() {
+            return hasFailed
+                    || copyStart.stream()
+                            .anyMatch(start ->
+                                    System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(COPY_TIMEOUT_SECONDS));
         }
     }
 }

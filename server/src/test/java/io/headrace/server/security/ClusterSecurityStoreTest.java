@@ -127,8 +127,6 @@ final class ClusterSecurityStoreTest {
         ClusterSecurityStore before = join(files);
         new AccountEditor(before).remove("eve");
         new AccountEditor(before).setQuota("*", "connections=5");
-        eventually(() ->
-                backup().filter(state -> !state.documents().quotas().isEmpty()).isPresent());
         assertThat(backup().orElseThrow().documents().signingKeys()).isEmpty();
 
         loseZooKeeper();
@@ -136,6 +134,25 @@ final class ClusterSecurityStoreTest {
         assertThat(users(after)).containsExactly("admin");
         assertThat(new AccountEditor(after).quotas()).containsEntry("*", "connections=5");
         assertThat(after.read(Document.SIGNING_KEYS)).isNotBlank();
+    }
+
+    @Test
+    void appliesButDoesNotAcknowledgeChangeThatCannotBeCopied() throws Exception {
+        ClusterSecurityStore store = join(files("a", "admin", "eve"));
+        new AccountEditor(store).setQuota("*", "connections=5");
+        Path copies = directory.resolve("tier2/accounts");
+        DirectoryTrees.delete(copies);
+        Files.createFile(copies);
+
+        assertThatThrownBy(() -> new AccountEditor(store).remove("eve"))
+                .isInstanceOf(SecurityStore.UnavailableException.class)
+                .hasMessageContaining("a rebuild would undo it");
+        assertThat(users(store)).containsExactly("admin");
+        assertThat(store.problems()).singleElement().asString().contains("accounts");
+
+        Files.delete(copies);
+        eventually(() -> store.problems().isEmpty());
+        assertThat(backup().orElseThrow().documents().accounts()).doesNotContain("eve:");
     }
 
     @Test
