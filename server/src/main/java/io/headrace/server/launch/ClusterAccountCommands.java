@@ -83,7 +83,7 @@ final class ClusterAccountCommands extends BaseCommand {
             if (!documents.hasUsers()) {
                 throw new IOException(files.accounts() + " contains no valid account; nothing was changed");
             }
-            store.replace(documents).forEach(console().out()::println);
+            store.replace(documents, console().out()::println);
             console().out().println("imported the files in " + directory);
         }
     }

@@ -18,12 +18,11 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,16 +32,18 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a cluster's accounts, signing keys and quotas in one znode. Each process holds a copy in memory, so logins work
  * while ZooKeeper is unavailable. Thread-safe.
+ *
+ * <p>A change takes effect at once, so that a user can be removed during an outage of long-term storage. It is
+ * acknowledged only after a node has copied it to that storage, because a rebuild would otherwise undo it.
  */
 public final class ClusterSecurityStore implements SecurityStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSecurityStore.class);
 
     private static final String PATH = "/headrace/security";
     private static final int REFRESH_MILLIS = 100;
-    private static final int MAINTENANCE_MILLIS = 1_000;
+    private static final int COPY_RETRY_MILLIS = 1_000;
     private static final int MAX_LISTED_DIFFERENCES = 10;
     private static final int SESSION_MILLIS = 10_000;
-    private static final int COPY_TIMEOUT_SECONDS = 10;
 
     private final ScheduledExecutorService follower =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("cluster-accounts"));
@@ -52,17 +53,15 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.factory("cluster-accounts-backup"));
 
     private final SharedZnode znode;
+    private final AccountBackupTracker backupTracker;
     private final AtomicReference<@Nullable SecurityState> latest = new AtomicReference<>();
     private volatile Supplier<FeatureLevel> featureLevel = () -> FeatureLevel.LATEST;
 
-    /** Null unless this process is a node. */
-    private volatile @Nullable Maintenance maintenance;
-
-    /** Computes the next documents from the current ones. */
+    /** Computes the next state from the current one. */
     @FunctionalInterface
     private interface Change {
         /** Returns empty to change nothing. */
-        Optional<SecurityDocuments> apply(Optional<SecurityState> current) throws IOException;
+        Optional<SecurityState> apply(Optional<SecurityState> current) throws IOException;
     }
 
     /** Starts connecting. The store is empty until it has been loaded, joined or changed. */
@@ -73,6 +72,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     /** Like {@link #ClusterSecurityStore(String)}, with a session that {@link #close} closes. */
     public ClusterSecurityStore(ZooKeeperSession session) {
         this.znode = new SharedZnode(session, PATH);
+        this.backupTracker = new AccountBackupTracker(session.share());
     }
 
     /**
@@ -106,23 +106,24 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                         Instant.ofEpochMilli(copy.get().generation()));
                 String keys =
                         current.map(state -> state.documents().signingKeys()).orElse("");
-                return Optional.of(
-                        copy.get().documents().with(Document.SIGNING_KEYS, keys).withSigningKey());
+                // The generation must exceed that of the copy even if this node's clock is behind.
+                return Optional.of(SecurityState.after(
+                        copy,
+                        copy.get().documents().with(Document.SIGNING_KEYS, keys).withSigningKey()));
             }
-            return current.isPresent() ? Optional.empty() : Optional.of(readSeed(files));
+            return current.isPresent() ? Optional.empty() : Optional.of(SecurityState.after(current, readSeed(files)));
         });
         if (!storedLevel.supports(FeatureLevel.V0_5) && Files.exists(files.accounts())) {
             requireSameAs(files);
         }
         follow();
-        maintenance = new Maintenance(backup, files);
-        var unused = copier.scheduleWithFixedDelay(maintenance, 0, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+        var unused =
+                copier.scheduleWithFixedDelay(new Maintenance(backup, files), 0, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Reports a change that this node cannot copy to long-term storage. */
+    /** Reports a change that no node has been able to copy to long-term storage. */
     public List<Problem> problems() {
-        Maintenance running = maintenance;
-        return running == null || !running.isBehind()
+        return !backupTracker.isOverdue()
                 ? List.of()
                 : List.of(new Problem(
                         Problem.Kind.STORAGE_FAILS,
@@ -162,9 +163,10 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     /**
      * Replaces all documents. Keeps the signing keys if the given ones are empty. Blocks.
      *
-     * @return the {@linkplain SecurityDocuments#changesSince changes}
+     * @param listener receives the {@linkplain SecurityDocuments#changesSince changes} once they are in effect
+     * @throws UnavailableException if ZooKeeper is unavailable, or no node copies the result to long-term storage
      */
-    public List<String> replace(SecurityDocuments documents) throws IOException {
+    public void replace(SecurityDocuments documents, Consumer<String> listener) throws IOException {
         List<String> changes = new ArrayList<>();
         change(current -> {
             SecurityDocuments before = current.map(SecurityState::documents).orElse(new SecurityDocuments("", "", ""));
@@ -173,9 +175,10 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                     documents.with(Document.SIGNING_KEYS, keys).withSigningKey();
             changes.clear();
             changes.addAll(after.changesSince(before));
-            return Optional.of(after);
+            return Optional.of(SecurityState.after(current, after));
         });
-        return changes;
+        changes.forEach(listener);
+        awaitBackup();
     }
 
     @Override
@@ -194,33 +197,33 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
         change(current -> {
             SecurityDocuments documents =
                     current.orElseThrow(ClusterSecurityStore::noAccounts).documents();
-            return Optional.of(documents.with(document, edit.apply(documents.get(document))));
+            return Optional.of(
+                    SecurityState.after(current, documents.with(document, edit.apply(documents.get(document)))));
         });
-        Maintenance running = maintenance;
-        // The change comes first, so that a user can be removed during an outage of the storage.
-        if (running != null && !awaitCopy(running)) {
-            throw new UnavailableException(
-                    "the change is in effect, but is not in long-term storage yet, so a rebuild would undo it;"
-                            + " the nodes retry, and headrace cluster status lists a problem until they succeed",
-                    null);
-        }
+        awaitBackup();
     }
 
-    private boolean awaitCopy(Maintenance running) {
-        return CompletableFuture.supplyAsync(running::copy, copier)
-                .completeOnTimeout(false, COPY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .join();
+    private void awaitBackup() throws IOException {
+        try {
+            if (backupTracker.await(current().generation())) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new UnavailableException(
+                "the change is in effect, but is not in long-term storage yet, so a rebuild would undo it; the nodes"
+                        + " copy it as soon as they are running and the storage is available, and until then"
+                        + " headrace cluster status lists a problem",
+                null);
     }
 
     private void change(Change change) throws IOException {
         try {
             Optional<byte[]> result = znode.update(bytes -> {
-                Optional<SecurityState> current =
-                        bytes.isEmpty() ? Optional.empty() : Optional.of(SecurityState.decode(bytes.get()));
-                Optional<SecurityDocuments> next = change.apply(current);
-                return next.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(encode(SecurityState.after(current, next.get())));
+                Optional<SecurityState> next = change.apply(
+                        bytes.isEmpty() ? Optional.empty() : Optional.of(SecurityState.decode(bytes.get())));
+                return next.isEmpty() ? Optional.empty() : Optional.of(encode(next.get()));
             });
             if (result.isPresent()) {
                 accept(SecurityState.decode(result.get()));
@@ -245,6 +248,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
 
     /** A slow read must not undo a later change. */
     private void accept(SecurityState state) {
+        backupTracker.expect(state.generation());
         latest.updateAndGet(known -> known == null || known.generation() < state.generation() ? state : known);
     }
 
@@ -270,6 +274,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
             if (bytes.isPresent()) {
                 accept(SecurityState.decode(bytes.get()));
             }
+            backupTracker.refresh();
         } catch (IOException | RuntimeException e) {
             LOG.error("Failed to load the cluster's accounts, keeping the previous version: {}", e.toString());
         } catch (InterruptedException e) {
@@ -291,6 +296,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     public void close() {
         follower.shutdownNow();
         copier.shutdownNow();
+        backupTracker.close();
         znode.close();
     }
 
@@ -300,10 +306,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
         private final FileSecurityStore files;
         private final Map<Document, Long> modified = new EnumMap<>(Document.class);
         private long backedUp;
-        private volatile boolean hasFailed;
-
-        /** The {@link System#nanoTime} at which the running copy started, if any. */
-        private volatile OptionalLong copyStart = OptionalLong.empty();
+        private boolean hasFailed;
 
         Maintenance(AccountBackup backup, FileSecurityStore files) {
             this.backup = backup;
@@ -322,16 +325,19 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                             files.pathOf(document));
                 }
             }
-            var unused = copy();
+            try {
+                copy();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
         }
 
-        /** Returns whether long-term storage now has the latest state. */
-        boolean copy() {
-            copyStart = OptionalLong.of(System.nanoTime());
+        private void copy() throws InterruptedException {
             try {
                 SecurityState state = current();
                 if (state.generation() != backedUp) {
                     backup.write(state);
+                    backupTracker.record(state.generation());
                     backedUp = state.generation();
                 }
                 hasFailed = false;
@@ -340,16 +346,8 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                     LOG.warn("Failed to copy the accounts to long-term storage, will retry: {}", e.getMessage());
                 }
                 hasFailed = true;
+                TimeUnit.MILLISECONDS.sleep(COPY_RETRY_MILLIS);
             }
-            copyStart = OptionalLong.empty();
-            return !hasFailed;
-        }
-
-        boolean isBehind() {
-            return hasFailed
-                    || copyStart.stream()
-                            .anyMatch(start ->
-                                    System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(COPY_TIMEOUT_SECONDS));
         }
     }
 }

@@ -22,13 +22,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -72,8 +76,12 @@ final class ClusterSecurityStoreTest {
         return FileSecurityStore.beside(accounts);
     }
 
+    private ClusterSecurityStore connect() throws IOException {
+        return closeLater(new ClusterSecurityStore(zooKeeper.connectString()));
+    }
+
     private ClusterSecurityStore join(FileSecurityStore files, FeatureLevel level) throws IOException {
-        ClusterSecurityStore store = closeLater(new ClusterSecurityStore(zooKeeper.connectString()));
+        ClusterSecurityStore store = connect();
         store.join(files, storage, level);
         return store;
     }
@@ -89,6 +97,12 @@ final class ClusterSecurityStoreTest {
 
     private Optional<SecurityState> backup() throws IOException {
         return new AccountBackup(storage).readNewerThan(0);
+    }
+
+    private static void assertIsNotAcknowledged(ThrowingCallable change) {
+        assertThatThrownBy(change)
+                .isInstanceOf(SecurityStore.UnavailableException.class)
+                .hasMessageContaining("a rebuild would undo it");
     }
 
     private void loseZooKeeper() throws Exception {
@@ -137,6 +151,15 @@ final class ClusterSecurityStoreTest {
     }
 
     @Test
+    void keepsChangeAfterRestoringBackupFromClockThatWasAhead() throws Exception {
+        FileSecurityStore files = files("a", "admin", "eve");
+        long tomorrow = Instant.now().plus(Duration.ofDays(1)).toEpochMilli();
+        new AccountBackup(storage).write(new SecurityState(tomorrow, SecurityDocuments.read(files)));
+        new AccountEditor(join(files)).remove("eve");
+        assertThat(users(join(files))).containsExactly("admin");
+    }
+
+    @Test
     void appliesButDoesNotAcknowledgeChangeThatCannotBeCopied() throws Exception {
         ClusterSecurityStore store = join(files("a", "admin", "eve"));
         new AccountEditor(store).setQuota("*", "connections=5");
@@ -144,15 +167,26 @@ final class ClusterSecurityStoreTest {
         DirectoryTrees.delete(copies);
         Files.createFile(copies);
 
-        assertThatThrownBy(() -> new AccountEditor(store).remove("eve"))
-                .isInstanceOf(SecurityStore.UnavailableException.class)
-                .hasMessageContaining("a rebuild would undo it");
+        ClusterSecurityStore command = connect();
+        assertIsNotAcknowledged(() -> new AccountEditor(command).resetAdministrator("admin", "secret"));
+        assertIsNotAcknowledged(() -> new AccountEditor(store).remove("eve"));
         assertThat(users(store)).containsExactly("admin");
         assertThat(store.problems()).singleElement().asString().contains("accounts");
 
         Files.delete(copies);
         eventually(() -> store.problems().isEmpty());
+        assertThat(backup().orElseThrow().documents().accounts()).isEqualTo(store.read(Document.ACCOUNTS));
+    }
+
+    @Test
+    void acknowledgesChangesOfCommandsOnceNodeHasCopiedThem() throws Exception {
+        join(files("a", "admin", "eve"));
+        ClusterSecurityStore command = connect();
+
+        command.replace(SecurityDocuments.read(files("b", "admin")), change -> {});
         assertThat(backup().orElseThrow().documents().accounts()).doesNotContain("eve:");
+        new AccountEditor(command).resetAdministrator("admin", "secret");
+        assertThat(backup().orElseThrow().documents().accounts()).isEqualTo(command.read(Document.ACCOUNTS));
     }
 
     @Test
@@ -167,8 +201,10 @@ final class ClusterSecurityStoreTest {
         chunks.put(chunk, "AAAA");
         assertThatThrownBy(() -> join(files)).hasMessageContainingAll(chunk, "cluster accounts import");
 
-        closeLater(new ClusterSecurityStore(zooKeeper.connectString()))
-                .replace(SecurityDocuments.read(files("b", "ann")));
+        // No node is running that could copy the import.
+        List<String> changes = new ArrayList<>();
+        assertIsNotAcknowledged(() -> connect().replace(SecurityDocuments.read(files("b", "ann")), changes::add));
+        assertThat(changes).contains("addUser user:ann");
         assertThat(users(join(files))).containsExactly("ann");
     }
 
@@ -185,7 +221,9 @@ final class ClusterSecurityStoreTest {
         assertThatThrownBy(() -> join(second, FeatureLevel.PREVIOUS)).hasMessageContaining("(removeUser user:eve)");
         assertThatThrownBy(() -> new AccountEditor(upgraded).remove("eve"))
                 .isInstanceOf(SecurityStore.UnavailableException.class);
-        assertThat(upgraded.replace(SecurityDocuments.read(second))).containsExactly("removeUser user:eve");
+        List<String> changes = new ArrayList<>();
+        connect().replace(SecurityDocuments.read(second), changes::add);
+        assertThat(changes).containsExactly("removeUser user:eve");
         assertThat(users(join(second, FeatureLevel.PREVIOUS))).containsExactly("admin");
     }
 
