@@ -181,5 +181,12 @@ allows_origin() {
     grep -i "^access-control-allow-origin: $2"
 }
 
+# check_logins USER STATUS HOST:PORT...   waits until each secured server responds with that HTTP status to the user, who has the admin's password
+check_logins() {
+  local server
+  for server in "${@:3}"; do await has_login_status "$1" "$2" "$server"; done
+}
+has_login_status() { [ "$(curl -sk -o /dev/null -w '%{http_code}' -u "$1:$(cat "$HEADRACE_PASSWORD_FILE")" "https://$3/v1/openapi.json")" = "$2" ]; }
+
 # has_metric HOST PATTERN VALUE   checks a metric of a secured server
 has_metric() { curl -fsk -u "admin:$(cat "$HEADRACE_PASSWORD_FILE")" "https://$1:10081/metrics" | grep -E "^$2(\{.*\})? $3(\.0)?\$"; }
