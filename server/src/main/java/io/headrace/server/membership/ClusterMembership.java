@@ -73,8 +73,10 @@ public final class ClusterMembership {
      * @param node the node name
      * @param storedLevel the feature level that the cluster metadata allowed when the node joined
      * @param isFounder whether the cluster had not assigned its partitions yet, so that this node waits for its peers
+     * @param peers the view of the cluster before this node registered
      */
-    public record Member(ClusterMetadata facts, String node, FeatureLevel storedLevel, boolean isFounder) {}
+    public record Member(
+            ClusterMetadata facts, String node, FeatureLevel storedLevel, boolean isFounder, ClusterView peers) {}
 
     private final Settings settings;
     private final String zooKeeper;
@@ -104,9 +106,10 @@ public final class ClusterMembership {
             String node = NodeFile.readOrCreate(data, settings, facts.id()).node();
             session.closePreviousSession(zooKeeper, sessionMillis);
             awaitNameAvailable(admin, node);
+            ClusterView peers = admin.view();
             boolean isFounder = !settings.get(Settings.MEMBERS).isEmpty()
-                    && admin.view().assignment().nodes().isEmpty();
-            return new Member(facts, node, admin.storedLevel(), isFounder);
+                    && peers.assignment().nodes().isEmpty();
+            return new Member(facts, node, admin.storedLevel(), isFounder, peers);
         }
     }
 

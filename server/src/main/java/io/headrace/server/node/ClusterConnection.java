@@ -55,10 +55,11 @@ record ClusterConnection(
         SessionFile session = new SessionFile(data.resolve(ClusterMembership.SESSION_FILE), directory.lockIdentity());
         try {
             ClusterMembership.Member self = membership.join(data, session, storage::verifyLabel);
-            LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts());
+            boolean isResuming = storage.mayResumeDuringOutage(data, self.peers());
+            LongTermStorage tier2 = storage.openLongTermStorage(data, self.facts(), isResuming);
             Optional<ClusterSecurityStore> accounts = certificate
                     .filter(present -> settings.get(Settings.SECURITY).hasAccounts())
-                    .map(present -> joinAccounts(settings, started, storage, present, tier2, self));
+                    .map(present -> joinAccounts(settings, started, storage, present, tier2, self, isResuming));
             try (ClusterAdmin admin = ClusterAdmin.connect(settings.requireZooKeeper(), CONNECT_MILLIS)) {
                 Quorums quorums = storage.resolveQuorums(admin, plannedBookies);
                 BookKeeperLogStore logs = started.add("logs", storage.connectLogs(quorums), BookKeeperLogStore::close);
@@ -79,11 +80,14 @@ record ClusterConnection(
             ClusterStorage storage,
             ProcessCertificate certificate,
             LongTermStorage tier2,
-            ClusterMembership.Member self) {
+            ClusterMembership.Member self,
+            boolean isResuming) {
         try {
             ClusterSecurityStore store = started.add(
                     "accounts", new ClusterSecurityStore(storage.session().share()), ClusterSecurityStore::close);
-            store.join(ServerSecurity.seedFiles(settings, certificate), tier2.chunks(), self.storedLevel());
+            // The running nodes have already compared the accounts with their copy in long-term storage.
+            store.join(
+                    ServerSecurity.seedFiles(settings, certificate), tier2.chunks(), self.storedLevel(), !isResuming);
             return store;
         } catch (IOException | IllegalArgumentException e) {
             throw new StartException("failed to load the cluster's accounts: " + e.getMessage(), e);

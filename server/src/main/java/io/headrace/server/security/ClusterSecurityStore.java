@@ -92,14 +92,18 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
      * copy, or else imports the node's files. Blocks.
      *
      * @param storedLevel the cluster's feature level. Nodes of version 0.4.0 read their own files, which must then match
+     * @param readsBackup false to skip the search for a newer copy, which needs the storage
      * @throws IOException if there are no accounts, or the files contradict them during an upgrade
      */
-    public void join(FileSecurityStore files, ChunkStorage storage, FeatureLevel storedLevel) throws IOException {
+    public void join(FileSecurityStore files, ChunkStorage storage, FeatureLevel storedLevel, boolean readsBackup)
+            throws IOException {
         featureLevel = () -> storedLevel;
         AccountBackup backup = new AccountBackup(storage);
         change(current -> {
-            Optional<SecurityState> copy =
-                    backup.readNewerThan(current.map(SecurityState::generation).orElse(0L));
+            Optional<SecurityState> copy = current.isPresent() && !readsBackup
+                    ? Optional.empty()
+                    : backup.readNewerThan(
+                            current.map(SecurityState::generation).orElse(0L));
             if (copy.isPresent()) {
                 LOG.warn(
                         "Restoring the accounts as of {} from long-term storage",

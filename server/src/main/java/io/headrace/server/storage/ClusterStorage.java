@@ -11,6 +11,7 @@ import io.headrace.persistence.disk.DiskSpaceMonitor;
 import io.headrace.persistence.rocksdb.RocksCheckpointStore;
 import io.headrace.persistence.rocksdb.RocksOptions;
 import io.headrace.persistence.tls.ProcessCertificate;
+import io.headrace.platform.AtomicFileWriter;
 import io.headrace.server.StartException;
 import io.headrace.server.StartedComponents;
 import io.headrace.server.ports.ListenerConfig;
@@ -24,12 +25,16 @@ import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.claim.StorageClaim;
 import io.headrace.tiering.compression.CompressionPolicy;
 import io.headrace.verticles.cluster.ClusterMetadata;
+import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.NodeFault;
 import io.headrace.verticles.zookeeper.ClusterAdmin;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -45,6 +50,9 @@ public final class ClusterStorage {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStorage.class);
 
     private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(60);
+
+    /** The file in the data directory that holds the address of the storage that this node has verified last. */
+    private static final String VERIFIED_STORAGE_FILE = "verified-tier2";
 
     /** Delay between attempts to write to the bookies. */
     private static final int BOOKIE_RETRY_MILLIS = 500;
@@ -122,11 +130,33 @@ public final class ClusterStorage {
     }
 
     /**
+     * Returns whether this node may start without access to long-term storage, in order to serve its local checkpoints. That is
+     * the case during an outage that all running nodes report, if the node has used the same address before. It is then in the same
+     * position as those nodes. Without running nodes, only the storage could show that ZooKeeper's data is current.
+     */
+    public boolean mayResumeDuringOutage(Path data, ClusterView view) throws IOException {
+        return !view.nodes().isEmpty()
+                && view.nodes().values().stream().allMatch(node -> node.faults().contains(NodeFault.STORAGE.label()))
+                && hasVerifiedStorage(data);
+    }
+
+    private boolean hasVerifiedStorage(Path data) throws IOException {
+        Path file = data.resolve(VERIFIED_STORAGE_FILE);
+        return Files.exists(file) && Arrays.equals(Files.readAllBytes(file), addressBytes());
+    }
+
+    private byte[] addressBytes() {
+        return tier.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
      * Opens the shared long-term storage. Startup fails with the wrong storage, such as an unmounted directory, because
      * the node would acquire partitions that it cannot open. It also fails if the storage belongs to another cluster,
      * is newer than the ZooKeeper data, or is an outdated copy.
+     *
+     * @param isResuming whether to skip these checks; see {@link #mayResumeDuringOutage}
      */
-    public LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts)
+    public LongTermStorage openLongTermStorage(Path data, ClusterMetadata facts, boolean isResuming)
             throws IOException, InterruptedException {
         ZooKeeperTokenIssuer issuer = started.add(
                 "storage tokens",
@@ -136,6 +166,11 @@ public final class ClusterStorage {
                 "long-term storage",
                 LongTermStorage.open(settings, data, Optional.empty(), storage -> issuer),
                 LongTermStorage::close);
+        if (isResuming) {
+            LOG.warn("Starting without long-term storage {}, which no running node can write to", tier);
+            tier2.claim().resume();
+            return tier2;
+        }
         ClusterLabel label = tier2.clusterLabel();
         // Bind the cluster and the storage to each other only after verifying that neither is bound elsewhere.
         StorageClaim claim = tier2.claim();
@@ -148,6 +183,9 @@ public final class ClusterStorage {
         }
         tier2.identity(STARTUP_TIMEOUT);
         label.write(facts);
+        if (!hasVerifiedStorage(data)) {
+            AtomicFileWriter.write(data.resolve(VERIFIED_STORAGE_FILE), addressBytes());
+        }
         return tier2;
     }
 

@@ -82,7 +82,7 @@ final class ClusterSecurityStoreTest {
 
     private ClusterSecurityStore join(FileSecurityStore files, FeatureLevel level) throws IOException {
         ClusterSecurityStore store = connect();
-        store.join(files, storage, level);
+        store.join(files, storage, level, true);
         return store;
     }
 

@@ -186,6 +186,16 @@ public final class StorageClaim implements AutoCloseable {
         }
     }
 
+    /**
+     * Replaces {@link #join} for a process that restarts while the storage is unavailable, and that has joined the same storage
+     * before. It continues like its running peers: each later check detects a conflict, and reports it as a loss.
+     */
+    public void resume() {
+        held = true;
+        failure = Optional.of("it was unavailable when this node started");
+        scheduleRenewal();
+    }
+
     /** Returns false if peers are running, but none has renewed the claim in this storage in time. */
     private boolean awaitPeer(PeerCheck hasPeers) throws InterruptedException {
         long issued = ((SharedTokenIssuer) issuer).requestRenewal();

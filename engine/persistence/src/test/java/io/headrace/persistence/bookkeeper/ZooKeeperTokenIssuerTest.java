@@ -12,6 +12,7 @@ import io.headrace.tiering.SyncChunkClient;
 import io.headrace.tiering.claim.StorageClaim;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.apache.commons.io.FileUtils;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -50,6 +51,24 @@ final class ZooKeeperTokenIssuerTest {
             createRoot(server);
             assertThatThrownBy(() -> join(server, directory.resolve("copy"), Duration.ofMillis(10)))
                     .hasMessageContaining("may be a copy");
+        }
+    }
+
+    @Test
+    void reportsOutdatedStorageAfterResumingWithoutIt(@TempDir Path directory) throws Exception {
+        CompletableFuture<String> loss = new CompletableFuture<>();
+        try (TestZooKeeper server = TestZooKeeper.start(directory.resolve("zookeeper"));
+                ZooKeeperTokenIssuer issuer =
+                        new ZooKeeperTokenIssuer(LogOptions.of(server.connectString()), "cluster");
+                ChunkStorage storage =
+                        ChunkStorages.open(directory.resolve("copy").toUri());
+                StorageClaim claim = new StorageClaim(storage, issuer, NEVER, loss::complete)) {
+            createRoot(server);
+            issuer.confirm(issuer.issue(false));
+            claim.resume();
+            assertThat(loss.get()).contains("outdated copy");
+            assertThatThrownBy(() -> new SyncChunkClient(claim.guard(storage)).put("chunk", ""))
+                    .hasMessageContaining("outdated copy");
         }
     }
 
