@@ -63,6 +63,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
 
     private volatile boolean isHeld;
     private volatile long expiresAt = System.nanoTime();
+    private volatile long predecessorExpiresAt;
 
     /**
      * Starts connecting to ZooKeeper.
@@ -83,11 +84,13 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
     }
 
     /**
-     * Blocks until no previous incarnation can respond, and removes its registration.
+     * Revokes the lease of the previous incarnation, and removes its registration. That incarnation may still respond until
+     * {@link #awaitPredecessor} returns.
      *
+     * @return whether the caller has to call that method
      * @throws EnsembleException if another incarnation is running, or ZooKeeper is unavailable
      */
-    void acquire() throws IOException, InterruptedException {
+    boolean acquire() throws IOException, InterruptedException {
         Acquisition acquisition = new Acquisition();
         long lastResponse = System.nanoTime();
         while (true) {
@@ -107,7 +110,20 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
             }
             TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
         }
-        TimeUnit.MILLISECONDS.sleep(acquisition.remainingMillis);
+        predecessorExpiresAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(acquisition.remainingMillis);
+        if (acquisition.remainingMillis == 0) {
+            hold();
+        }
+        return !isHeld;
+    }
+
+    /** Blocks until the revoked lease has expired. */
+    void awaitPredecessor() throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(predecessorExpiresAt - System.nanoTime());
+        hold();
+    }
+
+    private void hold() {
         isHeld = true;
         var unused = executor.scheduleWithFixedDelay(
                 this::renewWithRetries, 0, self.leaseMillis() / RENEWALS_PER_LEASE, TimeUnit.MILLISECONDS);

@@ -5,6 +5,7 @@ import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.BookieRackMapping;
 import io.headrace.persistence.bookkeeper.BookieSpaceMonitor;
 import io.headrace.persistence.bookkeeper.LogOptions;
+import io.headrace.persistence.bookkeeper.patch.BookKeeperInternals;
 import io.headrace.persistence.bookkeeper.patch.BookieConnectionHooks;
 import io.headrace.persistence.disk.DiskProbe;
 import io.headrace.persistence.disk.LockIdentity;
@@ -190,7 +191,7 @@ public final class BookieMember implements AutoCloseable {
         BookieLease lease = new BookieLease(
                 options, conf.getBookieId(), LockIdentity.of(options.directory().resolve(LOCK_FILE)), onFailure);
         shutdownActions.push(lease::close);
-        lease.acquire();
+        boolean hasPredecessor = lease.acquire();
         cookies.prepare(lease.zooKeeper());
         BookKeeperMetadata metadata =
                 BookKeeperMetadata.connect(LogOptions.of(options.zooKeeper()).withCertificate(options.certificate()));
@@ -215,6 +216,12 @@ public final class BookieMember implements AutoCloseable {
             requests.channel().config().setAllocator(buffers.allocator());
             initializeConnection(requests, lease, disk, storage);
         });
+        if (hasPredecessor) {
+            storage.restoreMasterKeys(bookie.getBookieId(), metadata.ledgers());
+            BookKeeperInternals.replayJournal(bookie);
+            // The integrity checks must cover every ledger for which the predecessor has acknowledged an entry.
+            lease.awaitPredecessor();
+        }
         BookieIntegrityChecker integrity = new BookieIntegrityChecker(bookie, metadata, rollback, onFailure);
         reporter = () -> report(conf.getBookieId(), options.zone(), bookie.getBookie(), lease, disk, integrity);
         shutdownActions.push(() -> integrity.stop(() -> {

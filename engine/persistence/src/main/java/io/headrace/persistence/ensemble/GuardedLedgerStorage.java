@@ -71,11 +71,24 @@ public final class GuardedLedgerStorage extends DbLedgerStorage {
             if (ledger.getState() == LedgerMetadata.State.OPEN) {
                 openAtStartup.add(ledger.getLedgerId());
             }
-            if (ledger.getAllEnsembles().values().stream().anyMatch(ensemble -> ensemble.contains(self))) {
+            if (isStoredOn(self, ledger)) {
                 unverified.add(ledger.getLedgerId());
+            }
+        }
+        restoreMasterKeys(self, ledgers);
+    }
+
+    /** Must precede the replay of the journal, which skips the entries of ledgers without a key. */
+    void restoreMasterKeys(BookieId self, List<LedgerMetadata> ledgers) throws IOException, GeneralSecurityException {
+        for (LedgerMetadata ledger : ledgers) {
+            if (isStoredOn(self, ledger)) {
                 setMasterKey(ledger.getLedgerId(), DigestManager.generateMasterKey(ledger.getPassword()));
             }
         }
+    }
+
+    private static boolean isStoredOn(BookieId bookie, LedgerMetadata ledger) {
+        return ledger.getAllEnsembles().values().stream().anyMatch(ensemble -> ensemble.contains(bookie));
     }
 
     /** Returns a live view of the ledgers that may be missing acknowledged entries. */

@@ -75,15 +75,7 @@ final class BookieCloneTest {
     void fencesSilentOriginalBeforeCopyServes() throws Exception {
         BookKeeper client = new BookKeeper(BookKeeperLogStore.configuration(cluster.options(1, 1)));
         try (LossyProxy zooKeeper = LossyProxy.to(cluster.options(1, 1).zooKeeper())) {
-            cluster.start(
-                    ORIGINAL,
-                    "127.0.0.1",
-                    options -> new BookieOptions(
-                            options.directory(),
-                            zooKeeper.address(),
-                            options.host(),
-                            options.advertised(),
-                            options.port()));
+            startOriginalBehind(zooKeeper);
             BookieCluster.await(() -> !client.getBookieInfo().isEmpty());
             LedgerHandle ledger = client.createLedger(1, 1, DigestType.CRC32C, EMPTY);
             ledger.addEntry(EMPTY);
@@ -103,6 +95,41 @@ final class BookieCloneTest {
         } finally {
             client.close();
         }
+    }
+
+    /** As after a reboot, the journal is replayed while the previous lease expires. */
+    @Test
+    void servesJournalEntriesOfSilentPredecessor() throws Exception {
+        try (LossyProxy zooKeeper = LossyProxy.to(cluster.options(1, 1).zooKeeper())) {
+            startOriginalBehind(zooKeeper);
+            try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1));
+                    TestLog writer = new TestLog(logs.partition())) {
+                store.verifyWritable();
+                writer.append(writer.open(store), 20);
+                zooKeeper.block();
+                FileUtils.deleteDirectory(cluster.disk(COPY).toFile());
+                FileUtils.copyDirectory(
+                        cluster.disk(ORIGINAL).toFile(), cluster.disk(COPY).toFile());
+                cluster.start(COPY);
+            }
+            try (BookKeeperLogStore store = BookKeeperLogStore.connect(cluster.options(1, 1))) {
+                PartitionLog log = BookieCluster.openWithRetry(logs, store);
+                assertThat(log.nextFrame()).isEqualTo(21);
+                logs.read(log, 1, 20);
+            }
+        }
+    }
+
+    private void startOriginalBehind(LossyProxy zooKeeper) throws Exception {
+        cluster.start(
+                ORIGINAL,
+                "127.0.0.1",
+                options -> new BookieOptions(
+                        options.directory(),
+                        zooKeeper.address(),
+                        options.host(),
+                        options.advertised(),
+                        options.port()));
     }
 
     /** A suspended machine may resume with a lease that is still valid by its own clock. */

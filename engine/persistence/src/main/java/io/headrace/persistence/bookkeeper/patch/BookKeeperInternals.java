@@ -3,6 +3,8 @@ package io.headrace.persistence.bookkeeper.patch;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import org.apache.bookkeeper.auth.AuthCallbacks.GenericCallback;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.net.BookieId;
@@ -12,14 +14,30 @@ import org.apache.bookkeeper.proto.BookieServer;
 import org.apache.bookkeeper.proto.ClientConnectionPeer;
 import org.apache.bookkeeper.replication.AutoRecoveryMain;
 import org.apache.commons.lang3.reflect.FieldUtils;
+import org.apache.commons.lang3.reflect.MethodUtils;
 
-/** All access to BookKeeper's private fields. Each method throws {@link IllegalStateException} if its field is missing. */
+/** All access to BookKeeper's private members. Each method throws {@link IllegalStateException} if its member is missing. */
 public final class BookKeeperInternals {
     private BookKeeperInternals() {}
 
     /** Returns the client that AutoRecovery has created for itself. */
     public static BookKeeper clientOf(AutoRecoveryMain recovery) {
         return (BookKeeper) read(recovery, "bkc");
+    }
+
+    /**
+     * Replays the journal of a bookie that has not started yet. The start continues from the position that this call has reached.
+     *
+     * @throws IOException if the journal is corrupt
+     */
+    public static void replayJournal(BookieServer server) throws IOException {
+        try {
+            MethodUtils.invokeMethod(server.getBookie(), true, "readJournal");
+        } catch (InvocationTargetException e) {
+            throw new IOException("cannot replay the journal: " + e.getCause(), e);
+        } catch (NoSuchMethodException | IllegalAccessException e) {
+            throw unsupported(server.getBookie(), "readJournal", e);
+        }
     }
 
     /** Returns the pipeline of the connection whose authentication a callback completes. */
@@ -56,9 +74,9 @@ public final class BookKeeperInternals {
         }
     }
 
-    private static IllegalStateException unsupported(Object target, String field, Exception cause) {
+    private static IllegalStateException unsupported(Object target, String member, Exception cause) {
         return new IllegalStateException(
-                "cannot access the field " + field + " of " + target.getClass().getName()
+                "cannot access " + member + " of " + target.getClass().getName()
                         + "; use the BookKeeper version that Headrace was built with",
                 cause);
     }

@@ -2,7 +2,7 @@
 
 /**
  * Changes to BookKeeper's behavior that depend on its implementation. Review them when upgrading BookKeeper. Only
- * {@code BookKeeperInternals} uses private fields.
+ * {@code BookKeeperInternals} uses private members.
  *
  * <ul>
  *   <li>{@code BookieIdentityCheck} keeps one bookie from acknowledging entries for another.
