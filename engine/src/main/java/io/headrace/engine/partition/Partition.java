@@ -317,7 +317,6 @@ public final class Partition<C, R> {
             return;
         }
         boolean wasClosing = phase == Phase.CLOSING;
-        LOG.warn("Partition {} failed: {}", name, cause.toString());
         LOG.debug("Partition {} failed", name, cause);
         drop("partition " + name + " failed");
         Runnable whenClosed = closed;

@@ -214,6 +214,7 @@ public final class ClusterNode {
         Await.result("starting the failure detector", vertx.deployVerticle(detector), ServerAssembly.STARTUP_TIMEOUT);
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
+        logs.setRecoveryListener(host::reopenFailed);
         logs.prober().setLostHosts(name -> detector.failures().values().stream()
                 .anyMatch(failure ->
                         !failure.isRefusal() && failure.address().host().equals(name)));

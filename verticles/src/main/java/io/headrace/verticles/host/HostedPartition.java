@@ -339,10 +339,32 @@ public final class HostedPartition<C, R> {
         }
     }
 
+    /** Ends the backoff after a failure, because its cause may be gone. */
+    void reopenIfFailed() {
+        if (state == State.OPENING && attempts > 0) {
+            backoff.reset();
+            if (partition == null) {
+                open();
+            }
+        }
+    }
+
     private void scheduleReopen() {
         long delayMillis = backoff.nextWithJitter().toMillis();
-        LOG.info("Reopening partition {} in {} ms", name, delayMillis);
-        loop.schedule(delayMillis, this::open);
+        LOG.debug("Reopening partition {} in {} ms", name, delayMillis);
+        int failedAttempt = attempts;
+        loop.schedule(delayMillis, () -> {
+            if (attempts == failedAttempt) {
+                open();
+            }
+        });
+    }
+
+    /** Logs a lasting cause only once, although every attempt to open the partition fails with it. */
+    private void logFailure(Throwable cause) {
+        if (state == State.SERVING || !cause.toString().equals(String.valueOf(failure))) {
+            LOG.warn("Partition {} failed: {}", name, cause.toString());
+        }
     }
 
     /** Listens to one {@link Partition} instance. Events are ignored once that instance has been replaced. */
@@ -367,6 +389,7 @@ public final class HostedPartition<C, R> {
                 return;
             }
             HostedPartition.this.partition = null;
+            logFailure(cause);
             if (state == State.CLOSED) {
                 return;
             }

@@ -134,6 +134,11 @@ public final class PartitionHost {
         runOn(name, HostedPartition::resume);
     }
 
+    /** Reopens the partitions that are waiting after a failure, and resets their backoff. */
+    public void reopenFailed() {
+        hosted.keySet().forEach(name -> runOn(name, HostedPartition::reopenIfFailed));
+    }
+
     private void runOn(String name, Consumer<HostedPartition<?, ?>> action) {
         Assignment assignment = hosted.get(name);
         if (assignment != null) {

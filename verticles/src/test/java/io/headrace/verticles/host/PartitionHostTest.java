@@ -234,6 +234,25 @@ final class PartitionHostTest {
     }
 
     @Test
+    void reopensFailedPartitionOnRequestBeforeItsBackoffEnds() {
+        long day = TimeUnit.DAYS.toMillis(1);
+        PartitionHost longBackoffHost =
+                await(PartitionHost.start(vertx, 1, new HostOptions(5, day, day, 3, 1000), (name, cause) -> {}));
+        try {
+            logs.failOpens(1);
+            HostedPartition<Long, Long> partition = open(longBackoffHost, "p");
+            eventually(() -> partition.failure().isPresent());
+            longBackoffHost.reopenFailed();
+            assertThat(submit(partition, 5).join()).isEqualTo(5);
+            longBackoffHost.reopenFailed();
+            assertThat(submit(partition, 1).join()).isEqualTo(6);
+            assertThat(opened).hasSize(2);
+        } finally {
+            await(longBackoffHost.close());
+        }
+    }
+
+    @Test
     void recoversStateAfterPartitionFailure() {
         HostedPartition<Long, Long> partition = open("p");
         assertThat(submit(partition, 5).join()).isEqualTo(5);

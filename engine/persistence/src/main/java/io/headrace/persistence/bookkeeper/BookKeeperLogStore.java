@@ -202,6 +202,15 @@ public final class BookKeeperLogStore implements LogStore, AutoCloseable {
     }
 
     /**
+     * Sets a task that runs whenever a log that has failed to open may succeed, because a bookie has returned or has been declared
+     * lost. It runs on any thread, and must not block.
+     */
+    public void setRecoveryListener(Runnable listener) {
+        prober.setRecoveryListener(listener);
+        monitor.setRecoveryListener(listener);
+    }
+
+    /**
      * Places one replica of each new ledger in a zone while that has a healthy bookie, and reads from it first.
      *
      * @param zone this process's {@code zone} or {@code region/zone}

@@ -4,6 +4,7 @@ package io.headrace.persistence.bookkeeper;
 import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +36,7 @@ final class BookieMonitor implements AutoCloseable {
     private final BookKeeperMetadata metadata;
     private final AtomicBoolean haveBookiesChanged = new AtomicBoolean();
     private volatile Optional<ReplicationReport> report = Optional.empty();
+    private volatile Runnable recoveryListener = () -> {};
     private long readAt;
     private long pauseNanos;
 
@@ -48,6 +50,11 @@ final class BookieMonitor implements AutoCloseable {
         var unusedWritable = registrations.watchWritableBookies(bookies -> haveBookiesChanged.set(true));
         var unusedReadOnly = registrations.watchReadOnlyBookies(bookies -> haveBookiesChanged.set(true));
         var unused = executor.scheduleWithFixedDelay(this::check, 0, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Sets the task that runs when ledger recovery no longer waits for a bookie. */
+    void setRecoveryListener(Runnable listener) {
+        recoveryListener = listener;
     }
 
     Optional<ReplicationReport> report() {
@@ -74,6 +81,10 @@ final class BookieMonitor implements AutoCloseable {
                         : LASTING_FAULT_NANOS;
             }
             logAwaited(current);
+            if (!current.awaited()
+                    .containsAll(report.map(ReplicationReport::awaited).orElse(Set.of()))) {
+                recoveryListener.run();
+            }
             report = Optional.of(current);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -52,6 +52,7 @@ public final class BookieProber {
     private volatile List<BookieStatus> statuses = List.of();
     private volatile boolean canWrite = true;
     private volatile Predicate<String> isLostHost = host -> false;
+    private volatile Runnable recoveryListener = () -> {};
 
     BookieProber(BookKeeper client, int ensembleSize) {
         this.client = client;
@@ -75,6 +76,11 @@ public final class BookieProber {
      */
     public void setLostHosts(Predicate<String> isLost) {
         isLostHost = isLost;
+    }
+
+    /** Sets the task that runs when a bookie has joined or recovered. */
+    void setRecoveryListener(Runnable listener) {
+        recoveryListener = listener;
     }
 
     /** Returns the status of each registered bookie, sorted by ID. */
@@ -110,6 +116,10 @@ public final class BookieProber {
         try {
             BookieView previous = view;
             updateView();
+            if (trackers.keySet().stream()
+                    .anyMatch(bookie -> isHealthy(bookie, view) && !isHealthy(bookie, previous))) {
+                recoveryListener.run();
+            }
             trackers.forEach((bookie, tracker) -> {
                 // Disconnecting fails the writes in flight, which moves them to another bookie.
                 if (tracker.isReconnectDue() || (isAbandoned(bookie, view) && !isAbandoned(bookie, previous))) {
@@ -124,6 +134,10 @@ public final class BookieProber {
                 LOG.warn("Failed to probe the bookies, will retry", e);
             }
         }
+    }
+
+    private static boolean isHealthy(BookieId bookie, BookieView view) {
+        return view.running().contains(bookie) && !view.suspects().containsKey(bookie);
     }
 
     private static boolean isAbandoned(BookieId bookie, BookieView view) {
