@@ -8,7 +8,9 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
 
@@ -32,5 +34,21 @@ final class RedundantMessageFilterTest {
         assertThat(logged.list)
                 .extracting(ILoggingEvent::getMessage)
                 .containsExactly("Connecting to server b failed", "Another problem", "Connecting to server c failed");
+    }
+
+    @Test
+    void dropsOnlyNetworkErrorsOfConnectionLoggers() {
+        LoggerContext context = new LoggerContext();
+        context.addTurboFilter(new RedundantMessageFilter());
+        context.getLogger(Logging.HEADRACE_LOGGER).setLevel(Level.INFO);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        Logger learner = context.getLogger("org.apache.zookeeper.server.quorum.Learner");
+        learner.addAppender(logged);
+
+        learner.warn("lost leader", new SocketTimeoutException());
+        learner.warn("full disk", new IOException());
+
+        assertThat(logged.list).extracting(ILoggingEvent::getMessage).containsExactly("full disk");
     }
 }
