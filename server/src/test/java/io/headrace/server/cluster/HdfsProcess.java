@@ -108,7 +108,7 @@ public final class HdfsProcess implements AutoCloseable {
         configuration.set("dfs.namenode.rpc-bind-host", host.equals("127.0.0.1") ? host : "0.0.0.0");
         configuration.set("dfs.datanode.address", host + ":0");
         configuration.set("dfs.datanode.http.address", "127.0.0.1:0");
-        configuration.set("dfs.datanode.ipc.address", "127.0.0.1:0");
+        configuration.set("dfs.datanode.ipc.address", host + ":0");
         configuration.setBoolean("dfs.namenode.datanode.registration.ip-hostname-check", false);
         MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, directory.toFile())
                 .format(!Files.exists(directory))
