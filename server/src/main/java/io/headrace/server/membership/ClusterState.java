@@ -109,6 +109,11 @@ public final class ClusterState implements ClusterRegistry.Listener, EndpointDir
                 : null;
     }
 
+    /** See {@link ClusterView#nextHop}. */
+    public String nextHopTo(String node) {
+        return view.nextHop(nodeId, node);
+    }
+
     /** Returns a node's event bus address, or null if the node is not live. */
     @Nullable
     public Endpoint busOf(String node) {

@@ -214,6 +214,7 @@ public final class ClusterNode {
         Await.result("starting the failure detector", vertx.deployVerticle(detector), ServerAssembly.STARTUP_TIMEOUT);
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
+        listeners.redirectSocketsWhile(detector::hasBrokenLink);
         logs.setRecoveryListener(host::reopenFailed);
         logs.prober().setLostHosts(name -> detector.failures().values().stream()
                 .anyMatch(failure ->
@@ -407,6 +408,7 @@ public final class ClusterNode {
                 SegmentCommand.class,
                 SegmentReply.class,
                 number -> all.state.ownerOf(NodePartitions.segmentsName(number)),
+                all.state::nextHopTo,
                 CommandBus.RetryOptions.NO_RETRY);
         all.segments.setRemoteTransport(toSegments);
         toSegments.listen(nodeId, all.segments);
@@ -416,6 +418,7 @@ public final class ClusterNode {
                 StreamCommand.class,
                 StreamReply.class,
                 number -> all.state.ownerOf(NodePartitions.streamsName(number)),
+                all.state::nextHopTo,
                 CommandBus.RetryOptions.IDEMPOTENT);
         all.streams.setRemoteTransport(toStreams);
         toStreams.listen(nodeId, all.streams);

@@ -70,6 +70,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Starts a server's listeners and registers them for shutdown. */
@@ -102,6 +103,7 @@ public final class Listeners {
     private final Map<Setting<Optional<Endpoint>>, Integer> boundPorts = new HashMap<>();
 
     private LogoutStore logouts = LogoutStore.UNAVAILABLE;
+    private Optional<BooleanSupplier> brokenLinkCondition = Optional.empty();
 
     /** @param ports the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
     Listeners(
@@ -268,10 +270,16 @@ public final class Listeners {
     Routes gatewayRoutes(HeadraceClient client, PartitionRouter<StreamCommand, StreamReply> streams) {
         return router -> {
             router.auth().enableCreateOnAppend(streams);
-            DataApi.mount(router, gatewayVertx, client, gateway);
+            DataApi data = DataApi.mount(router, gatewayVertx, client, gateway);
+            brokenLinkCondition.ifPresent(data::redirectSocketsWhile);
             AdminApi.mount(router, gatewayVertx, streams);
             ConsoleRoutes.mount(router);
         };
+    }
+
+    /** See {@link DataApi#redirectSocketsWhile}. Call before {@link #startHttp}. */
+    void redirectSocketsWhile(BooleanSupplier condition) {
+        brokenLinkCondition = Optional.of(condition);
     }
 
     private static DataOptions dataOptions(Settings settings) {

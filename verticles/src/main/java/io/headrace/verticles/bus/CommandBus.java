@@ -15,11 +15,13 @@ import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.eventbus.ReplyFailure;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,9 +36,12 @@ import org.slf4j.LoggerFactory;
  * limited number of times, and only if the partition kind allows it. The first reply wins even if it is late, because
  * the reply to a retry only reports that the work was already done.
  *
+ * <p>If the link to the owner is broken, another node relays the message and its reply, once.
+ *
  * <pre>
  * command  version 1 · partition, 4 bytes · command, see CommandFormat
  * ping     version 1 · -1, 4 bytes; the reply is "not executed"
+ * relay    version 1 · -2, 4 bytes · length, 4 bytes · UTF-8 ID of the target node · command or ping
  * reply    0 · reply   or   1 (lost) · UTF-8 reason   or   2 (not executed) · UTF-8 reason
  * </pre>
  */
@@ -51,6 +56,9 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
 
     /** The partition of a ping. Nodes of all versions respond to a command for a partition that they do not own. */
     private static final int NO_PARTITION = -1;
+
+    /** The partition of a message that the receiver passes on to another node. */
+    private static final int RELAY = -2;
 
     /** Memory overhead of an in-flight command, in addition to its serialized size. */
     private static final int OVERHEAD_BYTES = 512;
@@ -83,6 +91,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
     private final CommandFormat<C> commands;
     private final CommandFormat<R> replies;
     private final Function<Integer, @Nullable String> ownerLookup;
+    private final UnaryOperator<String> nextHop;
     private final RetryOptions retryOptions;
     private final AtomicLong bytes = new AtomicLong();
     private final LongAdder sent = new LongAdder();
@@ -96,6 +105,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
      * @param commands the sealed command interface
      * @param replies the sealed reply interface
      * @param ownerLookup returns the ID of the node that owns a partition, or null if it has no owner; called on any thread
+     * @param nextHop returns the node that receives the messages for a node, which is normally that node; called on any thread
      */
     public CommandBus(
             Vertx vertx,
@@ -103,6 +113,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
             Class<C> commands,
             Class<R> replies,
             Function<Integer, @Nullable String> ownerLookup,
+            UnaryOperator<String> nextHop,
             RetryOptions retryOptions) {
         this.vertx = vertx;
         this.bus = vertx.eventBus();
@@ -110,6 +121,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
         this.commands = new CommandFormat<>(commands);
         this.replies = new CommandFormat<>(replies);
         this.ownerLookup = ownerLookup;
+        this.nextHop = nextHop;
         this.retryOptions = retryOptions;
     }
 
@@ -144,10 +156,24 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
 
     /** Pings a node. The future fails if the node does not respond in time. */
     Future<?> ping(String node, long timeoutMillis) {
-        return bus.request(
-                address(node),
-                Buffer.buffer(HEADER_BYTES).appendByte(VERSION).appendInt(NO_PARTITION),
-                new DeliveryOptions().setSendTimeout(timeoutMillis));
+        return request(node, nextHop.apply(node), header(NO_PARTITION, 0), timeoutMillis);
+    }
+
+    private static Buffer header(int partition, int bodyBytes) {
+        return Buffer.buffer(HEADER_BYTES + bodyBytes).appendByte(VERSION).appendInt(partition);
+    }
+
+    /** Sends a message to a node, either directly or through the relay {@code hop}. */
+    private Future<Message<Buffer>> request(String node, String hop, Buffer message, long timeoutMillis) {
+        Buffer sent = message;
+        if (!hop.equals(node)) {
+            byte[] target = node.getBytes(StandardCharsets.UTF_8);
+            sent = header(RELAY, Integer.BYTES + target.length + message.length())
+                    .appendInt(target.length)
+                    .appendBytes(target)
+                    .appendBuffer(message);
+        }
+        return bus.request(address(hop), sent, new DeliveryOptions().setSendTimeout(timeoutMillis));
     }
 
     @Override
@@ -213,16 +239,10 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
                 scheduleRetry("partition " + kind + "-" + partition + " currently has no owner");
                 return;
             }
-            Buffer message = Buffer.buffer(HEADER_BYTES + body.length)
-                    .appendByte(VERSION)
-                    .appendInt(partition)
-                    .appendBytes(body);
+            String hop = nextHop.apply(node);
             sent.increment();
-            Attempt attempt = new Attempt(node);
-            bus.<Buffer>request(
-                            address(node),
-                            message,
-                            new DeliveryOptions().setSendTimeout(Math.max(1, remainingMillis())))
+            Attempt attempt = new Attempt(node, hop);
+            request(node, hop, header(partition, body.length).appendBytes(body), Math.max(1, remainingMillis()))
                     .onComplete(response -> {
                         boolean isReply =
                                 response.succeeded() && response.result().body().getByte(0) == REPLY;
@@ -242,18 +262,20 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
         /**
          * One delivery attempt. The event bus does not report undeliverable messages, and the target node may stop
          * before it replies. An attempt therefore also ends when it times out, or shortly after the node loses the
-         * partition.
+         * partition or the route changes.
          */
         private final class Attempt {
             private final String node;
+            private final String hop;
             private final AtomicBoolean ended = new AtomicBoolean();
             private final long attemptDeadlineNanos =
                     System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(retryOptions.attemptTimeoutMillis);
             private final long timerId;
             private boolean moved;
 
-            Attempt(String node) {
+            Attempt(String node, String hop) {
                 this.node = node;
+                this.hop = hop;
                 this.timerId = vertx.setPeriodic(CHECK_INTERVAL_MILLIS, this::checkProgress);
             }
 
@@ -265,13 +287,16 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
                                 "node " + node + ": no reply within " + retryOptions.attemptTimeoutMillis + " ms",
                                 false);
                     }
-                } else if (node.equals(ownerLookup.apply(partition))) {
+                } else if (node.equals(ownerLookup.apply(partition)) && hop.equals(nextHop.apply(node))) {
                     moved = false;
                 } else if (!moved) {
                     moved = true; // the reply may still be in flight
                 } else if (tryComplete(timer)) {
                     onFailure(
-                            "node " + node + " lost ownership of " + kind + "-" + partition + " before replying",
+                            node.equals(ownerLookup.apply(partition))
+                                    ? "the route to node " + node + " changed before it replied"
+                                    : "node " + node + " lost ownership of " + kind + "-" + partition
+                                            + " before replying",
                             false);
                 }
             }
@@ -362,6 +387,10 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
             return;
         }
         int partition = body.getInt(1);
+        if (partition == RELAY) {
+            relay(message);
+            return;
+        }
         HostedPartition<C, R> owner =
                 partition < 0 || partition >= partitions.count() ? null : partitions.getLocal(partition);
         if (owner == null) {
@@ -377,6 +406,26 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
             return;
         }
         owner.submit(command, response);
+    }
+
+    /** Sends no reply of its own, which the sender of a ping would mistake for the target's. A failure resembles a lost message. */
+    private void relay(Message<Buffer> message) {
+        Buffer body = message.body();
+        int start = HEADER_BYTES + Integer.BYTES;
+        int end = start + body.getInt(HEADER_BYTES);
+        String target = body.getString(start, end);
+        long size = body.length() + OVERHEAD_BYTES;
+        if (bytes.addAndGet(size) > MAX_IN_FLIGHT_BYTES) {
+            bytes.addAndGet(-size);
+            return;
+        }
+        request(target, target, body.getBuffer(end, body.length()), retryOptions.deadlineMillis)
+                .onComplete(response -> {
+                    bytes.addAndGet(-size);
+                    if (response.succeeded()) {
+                        message.reply(response.result().body());
+                    }
+                });
     }
 
     private record RemoteReplyTo<R>(Message<Buffer> message, CommandFormat<R> replies) implements ReplyTo<R> {

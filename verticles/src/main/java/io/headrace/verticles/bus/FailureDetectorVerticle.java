@@ -77,6 +77,11 @@ public final class FailureDetectorVerticle extends VerticleBase implements Clust
         return detector.failures();
     }
 
+    /** See {@link FailureDetector#hasBrokenLink}. */
+    public boolean hasBrokenLink() {
+        return detector.hasBrokenLink();
+    }
+
     /** See {@link FailureDetector#awaitResponse}. The stage completes on the verticle's event loop and never fails. */
     public CompletionStage<Void> awaitResponse(String node) {
         CompletableFuture<Void> done = new CompletableFuture<>();

@@ -72,6 +72,30 @@ public record ClusterView(
                 .toList();
     }
 
+    /**
+     * Returns the node to which one node sends its messages for another. That is a third node if only the link between the two is
+     * broken, and otherwise the target itself.
+     */
+    public String nextHop(String source, String target) {
+        if (areConnected(source, target) || !featureLevel().supports(FeatureLevel.V0_5)) {
+            return target;
+        }
+        return nodes.keySet().stream()
+                .filter(node -> areConnected(source, node) && areConnected(node, target))
+                .min(Comparator.naturalOrder())
+                .orElse(target);
+    }
+
+    /** Requires both directions, because a reply travels on a connection that its sender has opened. */
+    private boolean areConnected(String one, String other) {
+        return !reports(one, other) && !reports(other, one);
+    }
+
+    private boolean reports(String observer, String node) {
+        NodeInfo info = nodes.get(observer);
+        return info != null && info.unreachable().contains(node);
+    }
+
     /** Returns whether both views have the same inputs for {@link AssignmentPlanner#targets}. */
     boolean hasSameTargets(ClusterView other) {
         return nodes.equals(other.nodes) && assignment.equals(other.assignment);

@@ -100,6 +100,9 @@ public final class FailureDetector implements ClusterRegistry.Listener {
         /** The tick at which the latest completed attempt started. */
         long attemptTick;
 
+        /** Whether the node has responded to a relayed ping since it was reported, which shows that only the link has failed. */
+        boolean respondsThroughRelay;
+
         Peer(NodeInfo node, long incarnation) {
             this.node = node;
             this.incarnation = incarnation;
@@ -120,6 +123,7 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     private final Map<String, Peer> peers = new TreeMap<>();
     private final Map<String, Outage> outages = new HashMap<>();
     private volatile Map<String, Failure> failures = Map.of();
+    private volatile boolean hasBrokenLink;
     private ClusterView view = ClusterView.EMPTY;
     private long ticks;
     private long lastCutOffTick = -1;
@@ -138,6 +142,14 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     /** Returns the nodes that this node reports, by ID, including those that have left recently. Thread-safe. */
     public Map<String, Failure> failures() {
         return failures;
+    }
+
+    /**
+     * Returns whether this node cannot connect to a running owner of partitions, while another node can connect to all nodes.
+     * Thread-safe.
+     */
+    public boolean hasBrokenLink() {
+        return hasBrokenLink;
     }
 
     @Override
@@ -224,7 +236,10 @@ public final class FailureDetector implements ClusterRegistry.Listener {
 
     private void ping(Peer peer) {
         peer.isAwaitingResponse = true;
-        transport.ping(peer.node.id(), () -> {
+        String id = peer.node.id();
+        boolean isRelayed = outages.containsKey(id) && !view.nextHop(nodeId, id).equals(id);
+        transport.ping(id, () -> {
+            peer.respondsThroughRelay = isRelayed;
             peer.isAwaitingResponse = false;
             peer.silentTicks = 0;
             peer.releaseWaiters();
@@ -288,6 +303,11 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     private void publish() {
         failures = outages.entrySet().stream()
                 .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, outage -> outage.getValue().failure));
+        hasBrokenLink = peers.values().stream()
+                        .anyMatch(peer -> peer.respondsThroughRelay
+                                && peer.failure != null
+                                && view.owners().containsValue(peer.node.id()))
+                && peers.keySet().stream().anyMatch(this::reachesAllNodes);
         if (isCutOff()) {
             lastCutOffTick = ticks;
         }
@@ -303,6 +323,11 @@ public final class FailureDetector implements ClusterRegistry.Listener {
                 transport.report(reported);
             }
         }
+    }
+
+    private boolean reachesAllNodes(String id) {
+        NodeInfo node = view.nodes().get(id);
+        return node != null && node.unreachable().stream().noneMatch(view.nodes()::containsKey);
     }
 
     /**

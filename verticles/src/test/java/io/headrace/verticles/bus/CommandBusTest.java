@@ -2,6 +2,7 @@
 package io.headrace.verticles.bus;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
@@ -14,6 +15,7 @@ import io.vertx.core.eventbus.Message;
 import io.vertx.junit5.VertxExtension;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -33,6 +35,7 @@ final class CommandBusTest {
     private static final RetryOptions LONG = new RetryOptions(40_000, 40_000, 0);
 
     private volatile @Nullable String owner = "b";
+    private volatile Optional<String> relay = Optional.empty();
     private Vertx vertx;
 
     @BeforeEach
@@ -42,7 +45,13 @@ final class CommandBusTest {
 
     private CommandBus<SegmentCommand, SegmentReply> bus(RetryOptions retryOptions) {
         return new CommandBus<>(
-                vertx, "segments", SegmentCommand.class, SegmentReply.class, partition -> owner, retryOptions);
+                vertx,
+                "segments",
+                SegmentCommand.class,
+                SegmentReply.class,
+                partition -> owner,
+                node -> relay.orElse(node),
+                retryOptions);
     }
 
     private static final class Outcome implements ReplyTo<Object> {
@@ -137,9 +146,37 @@ final class CommandBusTest {
                 SegmentCommand.class,
                 SegmentReply.class,
                 partition -> lookups.getAndIncrement() < 2 ? "b" : "c",
+                node -> node,
                 LONG);
         assertThat(outcome(bus)).isEqualTo("reply: " + REPLY);
         assertThat(lookups).hasValueGreaterThan(2);
+    }
+
+    @Test
+    void retriesThroughRelayOnceLinkIsKnownToBeBroken() throws Exception {
+        CommandBus<SegmentCommand, SegmentReply> third = bus(LONG);
+        third.listen("c", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
+        CompletableFuture<Long> relayedBytes = new CompletableFuture<>();
+        stubNode("b", message -> {
+            if (relay.isEmpty()) {
+                relay = Optional.of("c");
+            } else {
+                relayedBytes.complete(third.inFlightBytes());
+                sendReply(message);
+            }
+        });
+        assertThat(outcome(bus(new RetryOptions(40_000, 40_000, 1)))).isEqualTo("reply: " + REPLY);
+        assertThat(relayedBytes.get()).isPositive();
+        assertThat(third.inFlightBytes()).isZero();
+    }
+
+    @Test
+    void answersRelayedPingOnlyIfTargetResponds() {
+        relay = Optional.of("c");
+        bus(LONG).listen("c", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
+        assertThatThrownBy(() -> bus(LONG).ping("b", 100).await()).hasMessageContaining("Timed out");
+        bus(LONG).listen("b", PartitionRouter.ofSegments(PartitionRouter.evenTable(4)));
+        bus(LONG).ping("b", 40_000).await();
     }
 
     @Test

@@ -169,6 +169,25 @@ final class FailureDetectorTest {
         assertThat(view().unreachable()).isEmpty();
     }
 
+    @Test
+    void routesAroundLinkWhileItIsBrokenInEitherDirection() {
+        start(3);
+        links = (from, to) -> from.equals("n0") && to.equals("n1") ? Link.SILENT : Link.UP;
+        run(100);
+        assertThat(view().nextHop("n0", "n1")).isEqualTo("n2");
+        assertThat(view().nextHop("n1", "n0")).isEqualTo("n2");
+        assertThat(view().nextHop("n2", "n1")).isEqualTo("n1");
+
+        assertThat(detectors.keySet())
+                .filteredOn(id -> detector(id).hasBrokenLink())
+                .containsExactly("n0");
+
+        links = (from, to) -> Link.UP;
+        run(100);
+        assertThat(view().nextHop("n0", "n1")).isEqualTo("n1");
+        assertThat(detector("n0").hasBrokenLink()).isFalse();
+    }
+
     /** Both sides of the split reach ZooKeeper. */
     @Test
     @Seeded
@@ -358,9 +377,14 @@ final class FailureDetectorTest {
         @Override
         public void ping(String node, Runnable onResponse) {
             pings++;
-            if (linkTo(node) == Link.UP || linkTo(node) == Link.FILTERED) {
+            String hop = view().nextHop(self, node);
+            if (delivers(hop) && (hop.equals(node) || new SimulatedTransport(hop).delivers(node))) {
                 inFlight.add(onResponse);
             }
+        }
+
+        private boolean delivers(String node) {
+            return linkTo(node) == Link.UP || linkTo(node) == Link.FILTERED;
         }
 
         @Override

@@ -50,6 +50,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -61,6 +62,7 @@ public final class DataApi implements SocketEnvironment {
     private static final String SOCKET = "/v1/socket";
     private static final String SUBPROTOCOL_HEADER = "Sec-WebSocket-Protocol";
     private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
+    private static final long LINK_CHECK_MILLIS = 500;
 
     private final HeadraceClient client;
     private final Context context;
@@ -85,6 +87,7 @@ public final class DataApi implements SocketEnvironment {
 
     private final Set<SocketSession> sessions = new HashSet<>();
     private boolean isShuttingDown;
+    private BooleanSupplier hasBrokenLink = () -> false;
 
     private DataApi(Context context, HeadraceClient client, GatewayResources node, ApiRouter router) {
         this.auth = router.auth();
@@ -165,6 +168,21 @@ public final class DataApi implements SocketEnvironment {
         });
     }
 
+    /**
+     * Sends WebSocket peers to other gateways while this node cannot reach a segment store that they can. A peer could not tell
+     * such a stall from backpressure, because the gateway keeps responding. Must be called on the event loop.
+     *
+     * @param condition must not block
+     */
+    public void redirectSocketsWhile(BooleanSupplier condition) {
+        hasBrokenLink = condition;
+        vertx().setPeriodic(LINK_CHECK_MILLIS, id -> {
+            if (condition.getAsBoolean()) {
+                List.copyOf(sessions).forEach(SocketSession::redirect);
+            }
+        });
+    }
+
     /** Called once per ping interval. */
     void tick() {
         producers.tick();
@@ -219,6 +237,8 @@ public final class DataApi implements SocketEnvironment {
         session.start(heartbeatMillis);
         if (isShuttingDown) {
             session.shutDown();
+        } else if (hasBrokenLink.getAsBoolean()) {
+            session.redirect();
         }
     }
 

@@ -21,6 +21,8 @@ record SocketCloseReason(int code, String text) {
     static final SocketCloseReason SHUTDOWN = new SocketCloseReason(1012, "server is shutting down; reconnect");
     static final SocketCloseReason OVERLOADED =
             new SocketCloseReason(1013, "cannot admit this connection now; reconnect later");
+    static final SocketCloseReason BROKEN_LINK = new SocketCloseReason(
+            1013, "this node cannot reach another node of its cluster; reconnect to another gateway");
     static final SocketCloseReason INPUT_LIMIT = new SocketCloseReason(
             1013,
             "this user has used its share of the memory for pending requests; reconnect in a second, and use fewer connections");

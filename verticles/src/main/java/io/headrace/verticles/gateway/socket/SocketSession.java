@@ -282,6 +282,12 @@ public final class SocketSession implements SocketPeer {
         terminate(SocketCloseReason.SHUTDOWN);
     }
 
+    /** Closes the socket without waiting for outstanding responses, and tells the peer to use another gateway. */
+    public void redirect() {
+        terminate(SocketCloseReason.BROKEN_LINK);
+        sendCloseFrame();
+    }
+
     private void sendHeartbeat() {
         if (!isFull()) {
             respond(PeerMessage.response("heartbeat", ""));

@@ -29,6 +29,7 @@ import java.net.http.WebSocket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -128,6 +129,38 @@ final class WebSocketFlowControlTest {
     @AfterEach
     void tearDown() throws Exception {
         client.close();
+    }
+
+    @Test
+    void redirectsOpenAndNewSocketsWhileLinkIsBroken() {
+        AtomicBoolean isBroken = new AtomicBoolean();
+        context.runOnContext(nothing -> gateway.api().redirectSocketsWhile(isBroken::get));
+        CompletableFuture<Integer> stalled = publishUntilClosed();
+        isBroken.set(true);
+        assertThat(stalled.join()).isEqualTo(1013);
+        assertThat(publishUntilClosed().join()).isEqualTo(1013);
+    }
+
+    /** Sends an event that the gateway cannot write, and returns the close code. */
+    private CompletableFuture<Integer> publishUntilClosed() {
+        CompletableFuture<Integer> code = new CompletableFuture<>();
+        WebSocket socket = HttpClient.newHttpClient()
+                .newWebSocketBuilder()
+                .buildAsync(URI.create("ws://127.0.0.1:" + gateway.port() + "/v1/socket"), new WebSocket.Listener() {
+                    @Override
+                    public CompletionStage<?> onClose(WebSocket from, int status, String reason) {
+                        code.complete(status);
+                        return WebSocket.Listener.super.onClose(from, status, reason);
+                    }
+                })
+                .join();
+        var unused = socket.sendText(
+                PeerMessage.response("publish", "p")
+                        .put("stream", "a/b")
+                        .put("text", "x")
+                        .encode(),
+                true);
+        return code.orTimeout(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
