@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.platform.AtomicFileWriter;
 import io.headrace.platform.DaemonThreads;
+import io.headrace.server.DirectoryTrees;
 import io.headrace.server.cluster.FaultType.Context;
 import io.headrace.server.cluster.FaultType.Layer;
 import io.headrace.server.cluster.FaultType.Steps;
@@ -14,6 +15,7 @@ import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.process.TestMember;
 import io.headrace.testkit.process.TestMember.Kind;
 import io.headrace.verticles.cluster.ClusterView;
+import io.headrace.verticles.cluster.NodeFault;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,6 +59,8 @@ final class MachineFaults {
                 fault("killed", MachineFaults::kill),
                 fault("vanished-leader", MachineFaults::vanishAndReturnElsewhere),
                 fault("vanished-follower", MachineFaults::vanishAndReturnElsewhere),
+                fault("destroyed-leader", MachineFaults::destroy),
+                fault("destroyed-follower", MachineFaults::destroy),
                 fault("suspended-leader", MachineFaults::suspend),
                 fault("suspended-follower", MachineFaults::suspend),
                 fault("cloned", MachineFaults::cloneWhileRunning),
@@ -76,6 +80,7 @@ final class MachineFaults {
                 fault("all-no-bookies", MachineFaults::cutAllOffFromBookies),
                 fault("all-no-zookeeper", MachineFaults::cutAllOffFromZooKeeper),
                 fault("all-" + NO_STORAGE, MachineFaults::loseSessionsDuringStorageOutage),
+                fault("restarted-" + NO_STORAGE, MachineFaults::restartDuringStorageOutage),
                 fault("cpu-overload", MachineFaults::overloadCpus));
     }
 
@@ -156,13 +161,24 @@ final class MachineFaults {
         oracle.awaitProgress();
     }
 
-    private void vanishAndReturnElsewhere() throws Exception {
-        Machine vanished = network.machineOf(victim);
-        vanished.isolate();
+    private void vanish() throws Exception {
+        network.machineOf(victim).isolate();
         cluster.powerOff(victim);
         oracle.awaitProgress();
         oracle.awaitReport(victim, LOST_BOOKIE);
-        network.replace(victim, new Machine(vanished.directory()));
+    }
+
+    /** Neither the address nor the disk returns. A new machine takes the host name. */
+    private void destroy() throws Exception {
+        vanish();
+        Path disk = network.machineOf(victim).directory();
+        DirectoryTrees.delete(disk);
+        network.replace(victim, new Machine(disk));
+    }
+
+    private void vanishAndReturnElsewhere() throws Exception {
+        vanish();
+        network.replace(victim, new Machine(network.machineOf(victim).directory()));
         startMissing(machines);
         cluster.awaitHealed();
         // Without another bookie, writes depend on the new address.
@@ -235,6 +251,7 @@ final class MachineFaults {
                 () -> {
                     machine.drop("input", "ip saddr " + peer);
                     machine.drop("output", "ip daddr " + peer);
+                    oracle.awaitProgress();
                 },
                 machine::repair);
     }
@@ -424,15 +441,27 @@ final class MachineFaults {
         return true;
     }
 
-    private void loseSessionsDuringStorageOutage() throws Exception {
+    private void beginStorageOutage() throws Exception {
         eventually("a checkpoint exists", () -> !cluster.storage()
                 .list("checkpoints/checkpoints/segments-*/*.manifest")
                 .isEmpty());
         for (TestMember machine : machines) {
             dropStorageTraffic(machine);
         }
-        oracle.await("the outage is reported", () -> reports("storage_fails"));
+        oracle.await("all nodes report the outage", () -> cluster.view().nodes().values().stream()
+                .allMatch(node -> node.faults().contains(NodeFault.STORAGE.label())));
         oracle.beginRound();
+    }
+
+    private void restartDuringStorageOutage() throws Exception {
+        beginStorageOutage();
+        cluster.powerOff(victim);
+        startMissing(machines);
+        awaitServingWithoutStorage();
+    }
+
+    private void loseSessionsDuringStorageOutage() throws Exception {
+        beginStorageOutage();
         for (TestMember machine : machines) {
             dropRequests(machine, Kind.ZOOKEEPER);
         }
@@ -441,6 +470,10 @@ final class MachineFaults {
             network.machineOf(machine).repair();
             dropStorageTraffic(machine);
         }
+        awaitServingWithoutStorage();
+    }
+
+    private void awaitServingWithoutStorage() throws Exception {
         oracle.awaitWrites();
         oracle.await("all partitions serve", () -> !reports("partition_unavailable") && !reports("partition_unowned"));
     }
