@@ -99,6 +99,7 @@ final class ReplicaVerifier {
         }
         reachable = metadata.runningBookies();
         expected = metadata.expectedBookies();
+        int newlyUnconfirmed = 0;
         for (long id : remaining) {
             Optional<LedgerMetadata> ledger = metadata.ledger(id);
             Result result = ledger.isEmpty() ? Result.VERIFIED : new Attempt(ledger.get()).run();
@@ -113,9 +114,12 @@ final class ReplicaVerifier {
                             positions.get(id),
                             id);
                 } else {
-                    LOG.info("Waiting for the other bookies of ledger {} to confirm its last entry", id);
+                    newlyUnconfirmed++;
                 }
             }
+        }
+        if (newlyUnconfirmed > 0) {
+            LOG.info("Waiting for other bookies to confirm the last entries of {} open ledgers", newlyUnconfirmed);
         }
     }
 
