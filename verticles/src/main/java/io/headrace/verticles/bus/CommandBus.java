@@ -414,7 +414,7 @@ public final class CommandBus<C, R> implements PartitionRouter.RemoteTransport<C
         int start = HEADER_BYTES + Integer.BYTES;
         int end = start + body.getInt(HEADER_BYTES);
         String target = body.getString(start, end);
-        long size = body.length() + OVERHEAD_BYTES;
+        long size = (long) body.length() + OVERHEAD_BYTES;
         if (bytes.addAndGet(size) > MAX_IN_FLIGHT_BYTES) {
             bytes.addAndGet(-size);
             return;
