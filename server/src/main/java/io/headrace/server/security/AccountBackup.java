@@ -16,10 +16,13 @@ import java.util.Optional;
  * Keeps a copy of a cluster's accounts and quotas in long-term storage, so that they survive the loss of ZooKeeper. The
  * copy omits the signing keys, with which a reader of the storage could impersonate any user.
  *
- * <p>The chunk {@code accounts/GENERATION} holds a {@link SecurityState} in Base64. Every node writes it. All methods block.
+ * <p>The chunk {@code accounts/GENERATION} holds a {@link SecurityState} in Base64. Every node writes it. The empty chunk
+ * {@code cluster-accounts} records that a copy has existed. All methods block.
  */
 final class AccountBackup {
     private static final String DIRECTORY = "accounts/";
+
+    private static final String MARKER = "cluster-accounts";
 
     private final SyncChunkClient storage;
 
@@ -60,15 +63,35 @@ final class AccountBackup {
         if (!isIntact(DIRECTORY + name)) {
             SecurityDocuments documents = state.documents().with(SecurityStore.Document.SIGNING_KEYS, "");
             byte[] bytes = new SecurityState(state.generation(), documents).encode();
-            try {
-                storage.put(DIRECTORY + name, Base64.getEncoder().encodeToString(bytes));
-            } catch (StorageException e) {
-                if (e.kind() != StorageException.Kind.ALREADY_EXISTS) {
-                    throw e;
-                }
-            }
+            putIfAbsent(DIRECTORY + name, Base64.getEncoder().encodeToString(bytes));
+        }
+        if (storage.read(MARKER).isEmpty()) {
+            putIfAbsent(MARKER, "");
         }
         list().headSet(name).forEach(older -> storage.delete(DIRECTORY + older));
+    }
+
+    private void putIfAbsent(String chunk, String text) {
+        try {
+            storage.put(chunk, text);
+        } catch (StorageException e) {
+            if (e.kind() != StorageException.Kind.ALREADY_EXISTS) {
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Verifies that the cluster has never had accounts. Call if there is no copy.
+     *
+     * @throws IOException otherwise, since the files of its first start could restore a removed user or an old password
+     */
+    void requireUnused() throws IOException {
+        // Another node of a new cluster may have just written both.
+        if (storage.read(MARKER).isPresent() && list().isEmpty()) {
+            throw new IOException("the copy of the accounts in " + DIRECTORY + " of long-term storage is missing:"
+                    + " restore it, or run headrace cluster accounts import with an export or with new accounts");
+        }
     }
 
     /** Deletes the chunk if it is corrupt. */

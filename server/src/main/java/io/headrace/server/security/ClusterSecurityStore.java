@@ -42,6 +42,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
     private static final String PATH = "/headrace/security";
     private static final int REFRESH_MILLIS = 100;
     private static final int COPY_RETRY_MILLIS = 1_000;
+    private static final long COPY_CHECK_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final int MAX_LISTED_DIFFERENCES = 10;
     private static final int SESSION_MILLIS = 10_000;
 
@@ -115,7 +116,11 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
                         copy,
                         copy.get().documents().with(Document.SIGNING_KEYS, keys).withSigningKey()));
             }
-            return current.isPresent() ? Optional.empty() : Optional.of(SecurityState.after(current, readSeed(files)));
+            if (current.isPresent()) {
+                return Optional.empty();
+            }
+            backup.requireUnused();
+            return Optional.of(SecurityState.after(current, readSeed(files)));
         });
         if (!storedLevel.supports(FeatureLevel.V0_5) && Files.exists(files.accounts())) {
             requireSameAs(files);
@@ -310,6 +315,7 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
         private final FileSecurityStore files;
         private final Map<Document, Long> modified = new EnumMap<>(Document.class);
         private long backedUp;
+        private long checkedAtNanos;
         private boolean hasFailed;
 
         Maintenance(AccountBackup backup, FileSecurityStore files) {
@@ -339,10 +345,12 @@ public final class ClusterSecurityStore implements SecurityStore, AutoCloseable 
         private void copy() throws InterruptedException {
             try {
                 SecurityState state = current();
-                if (state.generation() != backedUp) {
+                // The periodic write replaces a copy that has been deleted or corrupted.
+                if (state.generation() != backedUp || System.nanoTime() - checkedAtNanos > COPY_CHECK_NANOS) {
                     backup.write(state);
                     backupTracker.record(state.generation());
                     backedUp = state.generation();
+                    checkedAtNanos = System.nanoTime();
                 }
                 hasFailed = false;
             } catch (IOException | RuntimeException e) {

@@ -209,6 +209,20 @@ final class ClusterSecurityStoreTest {
     }
 
     @Test
+    void neverImportsFilesOfFirstStartAgainIfBackupIsMissing() throws Exception {
+        FileSecurityStore files = files("a", "admin", "eve");
+        new AccountEditor(join(files)).remove("eve");
+        loseZooKeeper();
+        SyncChunkClient chunks = new SyncChunkClient(storage);
+        chunks.list("accounts/").forEach(name -> chunks.delete("accounts/" + name));
+
+        assertThatThrownBy(() -> join(files)).hasMessageContainingAll("accounts/", "cluster accounts import");
+
+        assertIsNotAcknowledged(() -> connect().replace(SecurityDocuments.read(files("b", "ann")), change -> {}));
+        assertThat(users(join(files))).containsExactly("ann");
+    }
+
+    @Test
     void rejectsDifferentFilesAndChangesDuringUpgrade() throws Exception {
         FileSecurityStore first = files("a", "admin", "eve");
         AccessControl.rotate(first.signingKeys());
