@@ -82,6 +82,18 @@ public final class ChunkStorages {
         }
     }
 
+    /**
+     * Opens a storage that has been used before, and that may be unavailable now. A directory is neither accessed nor
+     * initialized, so it may be read-only or unmounted.
+     *
+     * @throws StorageException BAD_REQUEST if the address is invalid
+     */
+    public static ChunkStorage openLazily(URI address, StorageOptions options) {
+        return FILE.equalsIgnoreCase(address.getScheme())
+                ? FileChunkStorage.openLazily(directory(address), options)
+                : open(address, options);
+    }
+
     /** Opens a directory on the journal's disk, with paced writes and deletions. Blocks. */
     public static ChunkStorage openPaced(Path directory, DiskPacer pacer) {
         return FileChunkStorage.open(directory, StorageOptions.DEFAULTS, pacer);

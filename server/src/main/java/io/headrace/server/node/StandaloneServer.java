@@ -106,6 +106,7 @@ public final class StandaloneServer {
                         settings,
                         data.path(),
                         Optional.of(journal),
+                        false,
                         storage -> LocalClaims.longTermIssuer(chunks, storage, lock)),
                 LongTermStorage::close);
 

@@ -65,6 +65,9 @@ public final class ClusterStorage {
     private final URI tier;
     private @Nullable ZooKeeperSession session;
 
+    /** Whether long-term storage was opened during an outage. */
+    private boolean isLazy;
+
     /**
      * @param certificate authenticates this node to other cluster processes; empty if security is off
      * @throws StartException if no long-term storage is configured
@@ -164,8 +167,9 @@ public final class ClusterStorage {
                 ZooKeeperTokenIssuer::close);
         LongTermStorage tier2 = started.add(
                 "long-term storage",
-                LongTermStorage.open(settings, data, Optional.empty(), storage -> issuer),
+                LongTermStorage.open(settings, data, Optional.empty(), isResuming, storage -> issuer),
                 LongTermStorage::close);
+        isLazy = isResuming;
         if (isResuming) {
             LOG.warn("Starting without long-term storage {}, which no running node can write to", tier);
             tier2.claim().resume();
@@ -300,7 +304,11 @@ public final class ClusterStorage {
 
     /** Opens the checkpoint store in long-term storage, where a partition's next owner can read it. */
     public RocksCheckpointStore openCheckpoints(Path data, StorageClaim claim) throws IOException {
-        ChunkStorage chunks = started.add("chunks", ChunkStorages.open(checkpointAddress(tier)), ChunkStorage::close);
+        URI address = checkpointAddress(tier);
+        ChunkStorage chunks = started.add(
+                "chunks",
+                isLazy ? ChunkStorages.openLazily(address, StorageOptions.DEFAULTS) : ChunkStorages.open(address),
+                ChunkStorage::close);
         return started.add(
                 "rows",
                 RocksCheckpointStore.withLocalCopies(

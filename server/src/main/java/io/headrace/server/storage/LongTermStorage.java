@@ -114,11 +114,16 @@ public final class LongTermStorage implements AutoCloseable {
      *
      * @param data the server's data directory
      * @param journal the local journal; empty on a cluster node
+     * @param isLazy whether a cluster node starts during an outage; see {@link ChunkStorages#openLazily}
      * @param issuer returns the issuer of the ownership claim on the opened storage
      * @throws StartException if the storage cannot be opened
      */
     public static LongTermStorage open(
-            Settings settings, Path data, Optional<LocalJournal> journal, Function<ChunkStorage, TokenIssuer> issuer)
+            Settings settings,
+            Path data,
+            Optional<LocalJournal> journal,
+            boolean isLazy,
+            Function<ChunkStorage, TokenIssuer> issuer)
             throws IOException {
         Optional<URI> configured = settings.get(Settings.TIER2);
         if (configured.isEmpty()) {
@@ -131,8 +136,10 @@ public final class LongTermStorage implements AutoCloseable {
                 ? new CompressionPolicy(CompressionThrottle.forThisMachine())
                 : CompressionPolicy.fixed(compresses);
 
-        ChunkStorages.Opened opened =
-                open(address, StorageOptions.DEFAULTS.withCompression(compression), journal, settings);
+        StorageOptions storageOptions = StorageOptions.DEFAULTS.withCompression(compression);
+        ChunkStorages.Opened opened = isLazy
+                ? new ChunkStorages.Opened(ChunkStorages.openLazily(address, storageOptions), Optional.empty())
+                : open(address, storageOptions, journal, settings);
         ChunkStorage storage = new MeasuredStorage(opened.storage(), calls);
         long max = settings.get(Settings.TIER2_LAG_MIB) * MIB;
         long flushMillis = settings.get(Settings.TIER2_DELAY).toMillis();

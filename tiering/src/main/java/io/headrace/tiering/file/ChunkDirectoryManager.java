@@ -243,6 +243,7 @@ final class ChunkDirectoryManager implements DirectoryWalker.DirectoryReader {
         } catch (NoSuchFileException e) {
             root.verify();
         } catch (NotDirectoryException e) {
+            root.verify();
             LOG.debug("Cannot list {} because it is a chunk, not a directory", directory, e);
         } catch (DirectoryIteratorException e) {
             throw e.getCause();

@@ -93,6 +93,11 @@ public final class FileChunkStorage extends BlockingChunkStorage {
         }
     }
 
+    /** See {@link io.headrace.tiering.ChunkStorages#openLazily}. */
+    public static FileChunkStorage openLazily(Path directory, StorageOptions options) {
+        return new FileChunkStorage(FileStorageRoot.openLazily(directory), FileOpener.DEFAULT, options);
+    }
+
     /** See {@link io.headrace.tiering.ChunkStorages#deleteTemporaryFiles}. */
     public static void deleteTemporaryFiles(Path directory, Instant cutoff) throws IOException {
         FileStorageRoot.openExisting(directory).deleteTemporaryFiles(cutoff);

@@ -39,8 +39,8 @@ final class FileStorageRoot {
 
     private final Path directory;
 
-    /** The identity read from the marker on opening; empty until then. */
-    private String identity = "";
+    /** The identity that was first read from the marker; empty until then. */
+    private volatile String identity = "";
 
     private FileStorageRoot(Path directory) {
         this.directory = directory;
@@ -81,6 +81,11 @@ final class FileStorageRoot {
         return root;
     }
 
+    /** Opens a storage root without accessing it. It is unavailable until the directory has a marker. */
+    static FileStorageRoot openLazily(Path directory) {
+        return new FileStorageRoot(directory);
+    }
+
     /** Creates a directory and any missing parents, and syncs their directory entries. */
     private static void createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
@@ -109,7 +114,11 @@ final class FileStorageRoot {
      * @throws StorageException UNAVAILABLE if the identity does not match
      */
     void verify() throws IOException {
-        if (identity.isEmpty() || !readIdentity().equals(identity)) {
+        String current = readIdentity();
+        if (identity.isEmpty() && !current.isEmpty()) {
+            identity = current;
+        }
+        if (current.isEmpty() || !current.equals(identity)) {
             throw new StorageException(
                     Kind.UNAVAILABLE,
                     marker() + " is missing or belongs to another storage, so the chunks in " + directory

@@ -7,6 +7,7 @@ import io.headrace.tiering.ChunkInfo;
 import io.headrace.tiering.ChunkPage;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorageContract;
+import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.ChunkWriter;
 import io.headrace.tiering.DiskPacer;
 import io.headrace.tiering.SeededBytes;
@@ -278,12 +279,30 @@ final class FileChunkStorageTest extends ChunkStorageContract {
         }
         Files.delete(root());
         assertFails(Kind.UNAVAILABLE, () -> chunks.exists(name("a")));
+        Files.createFile(root());
+        assertFails(Kind.UNAVAILABLE, () -> chunks.list(directory + "/", 10));
+        Files.delete(root());
 
         TestChunkClient other = newClient();
         assertAllOperationsUnavailable(chunks);
         assertThat(other.list(directory + "/", 10)).isEmpty();
         Files.move(root(), temporary.resolve("below"));
         Files.move(temporary.resolve("elsewhere"), root());
+        assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
+    }
+
+    @Test
+    void opensUnmountedDirectoryLazilyWithoutInitializingIt() throws IOException {
+        newClient().put(name("a"), SeededBytes.of(1, 10));
+        Files.move(root(), temporary.resolve("elsewhere"));
+        Files.createDirectory(root());
+
+        TestChunkClient chunks = newClient(ChunkStorages.openLazily(address(), TestChunkClient.LONG_TIMEOUT_OPTIONS));
+
+        assertAllOperationsUnavailable(chunks);
+        Files.delete(root());
+        Files.move(temporary.resolve("elsewhere"), root());
+        chunks.put(name("b"), SeededBytes.of(2, 10));
         assertThat(chunks.read(name("a"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
     }
 
