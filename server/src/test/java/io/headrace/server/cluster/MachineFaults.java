@@ -23,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 /** The faults of machines in a {@link NamespaceNetwork}, each with its expectations. An instance serves one round. */
 final class MachineFaults {
@@ -69,6 +70,7 @@ final class MachineFaults {
                 fault("no-inbound-follower", round -> round.loseTraffic("input", "iif eth0")),
                 fault("no-outbound", round -> round.loseTraffic("output", "oif eth0")),
                 fault("no-connections", MachineFaults::blockIncomingConnections),
+                fault("firewalled-leader", MachineFaults::blockAllPorts),
                 fault("broken-link", MachineFaults::breakLink),
                 fault("no-bookies", MachineFaults::cutOffFromBookies),
                 fault(NO_STORAGE, MachineFaults::cutOffFromStorage),
@@ -230,10 +232,21 @@ final class MachineFaults {
     }
 
     /** The node keeps its session, because its own connections work. */
+    /** The machine's own connections work, so it takes part in ZooKeeper's elections. */
+    private void blockAllPorts() throws Exception {
+        blockPorts(cluster.layout().membersOf(victim));
+    }
+
     private void blockIncomingConnections() throws Exception {
-        for (int port : cluster.portsOf(TestMember.node(victim.number()))) {
-            network.machineOf(victim).drop("input", "iif eth0 tcp dport " + port);
-        }
+        blockPorts(List.of(TestMember.node(victim.number())));
+    }
+
+    private void blockPorts(List<TestMember> roles) throws Exception {
+        String ports = roles.stream()
+                .flatMap(role -> cluster.portsOf(role).stream())
+                .map(String::valueOf)
+                .collect(Collectors.joining(", "));
+        network.machineOf(victim).drop("input", "iif eth0 tcp dport { " + ports + " }");
         oracle.awaitProgress();
         oracle.awaitReport(victim, "node_isolated");
         assertThat(cluster.view().owners()).doesNotContainValue(victim.host());

@@ -17,11 +17,13 @@ import java.util.Properties;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.security.sasl.SaslException;
 import org.apache.zookeeper.server.DatadirCleanupManager;
 import org.apache.zookeeper.server.ServerConfig;
 import org.apache.zookeeper.server.ZooKeeperServerMain;
 import org.apache.zookeeper.server.quorum.Learner;
 import org.apache.zookeeper.server.quorum.LearnerHandler;
+import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.slf4j.MDC;
@@ -152,7 +154,12 @@ public final class ZooKeeperMember {
     private static void run(QuorumPeerConfig config, Consumer<String> onFailure) {
         try {
             if (config.isDistributed()) {
-                new QuorumPeerMain().runFromConfig(config);
+                new QuorumPeerMain() {
+                    @Override
+                    protected QuorumPeer getQuorumPeer() throws SaslException {
+                        return new AbstainingQuorumPeer();
+                    }
+                }.runFromConfig(config);
             } else {
                 ServerConfig standalone = new ServerConfig();
                 standalone.readFrom(config);
