@@ -112,7 +112,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'A partition cannot be opened: fix the reported error; if the partition log is lost, see headrace cluster rebuild --help'
+          summary: 'A partition cannot be opened: fix the reported error, and first any bookie_awaited; if the partition log is lost, see headrace cluster rebuild --help'
       - alert: HeadraceCheckpointFailing
         expr: 'headrace_problems{kind="checkpoint_failing"} > 0'
         for: 5m
@@ -210,7 +210,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'A partition has ledgers with no usable replica: start the missing bookies, even with empty disks; if the partition still cannot be opened or read, see headrace cluster rebuild --help'
+          summary: 'A partition has ledgers with no usable replica: start the missing bookies, even with empty disks, or resolve bookie_awaited; if the partition still cannot be opened or read, see headrace cluster rebuild --help'
       - alert: HeadraceDataDamaged
         expr: 'headrace_problems{kind="data_damaged"} > 0'
         for: 0m

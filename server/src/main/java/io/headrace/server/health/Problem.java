@@ -21,7 +21,7 @@ public record Problem(Kind kind, String subject, String message) {
                 true,
                 1,
                 "A partition cannot be opened",
-                "fix the reported error; if the partition log is lost, see headrace cluster rebuild --help"),
+                "fix the reported error, and first any bookie_awaited; if the partition log is lost, see headrace cluster rebuild --help"),
         CHECKPOINT_FAILING(
                 false,
                 5,
@@ -84,7 +84,7 @@ public record Problem(Kind kind, String subject, String message) {
                 true,
                 1,
                 "A partition has ledgers with no usable replica",
-                "start the missing bookies, even with empty disks; if the partition still cannot be opened or read, see headrace cluster rebuild --help"),
+                "start the missing bookies, even with empty disks, or resolve bookie_awaited; if the partition still cannot be opened or read, see headrace cluster rebuild --help"),
 
         // Long-term storage
         DATA_DAMAGED(

@@ -27,6 +27,8 @@ public final class RedundantMessageFilter extends TurboFilter {
     /** The beginnings of the messages, by logger. */
     private static final Map<String, List<String>> MESSAGES = Map.ofEntries(
             entry(BOOKKEEPER + "bookie.Journal", "Problems reading from file (this is okay"),
+            entry(BOOKKEEPER + "client.BookieWatcherImpl", "replaceBookie for bookie"),
+            entry(BOOKKEEPER + "client.TopologyAwareEnsemblePlacementPolicy", "Cannot resolve bookieId"),
             entry(BOOKKEEPER + "client.LedgerHandle", "Closing ledger due to error"),
             entry(BOOKKEEPER + "client.LedgerRecoveryOp", "Failure while reading entries"),
             entry(
@@ -47,6 +49,8 @@ public final class RedundantMessageFilter extends TurboFilter {
             entry(
                     BOOKKEEPER + "replication.ReplicationWorker",
                     "failed while replicating fragments",
+                    "Missing bookie(s) from last segment",
+                    "BKException while fencing",
                     "UnavailableException while",
                     "Interrupted  while"),
             // Both follow every connection probe, the first during elections. A failed TLS handshake has a further
@@ -56,6 +60,8 @@ public final class RedundantMessageFilter extends TurboFilter {
                     "An exception was thrown by " + ZOOKEEPER + "NettyServerCnxnFactory$CertificateVerifier"),
             entry(ZOOKEEPER + "NettyServerCnxnFactory", "Unsuccessful handshake"),
             entry(ZOOKEEPER + "quorum.Learner", "Got zxid", "Unexpected exception, tries"),
+            entry(ZOOKEEPER + "quorum.Leader", "Exception while shutting down acceptor"),
+            entry("org.apache.zookeeper.ClientCnxnSocketNetty", "future isn't success"),
             entry(ZOOKEEPER + "quorum.LearnerHandler", "******* GOODBYE"),
             entry(ZOOKEEPER + "quorum.QuorumPeer", "configFilename is null"),
             entry(EVENT_BUS + "ClusteredEventBus", "Connecting to server"),
