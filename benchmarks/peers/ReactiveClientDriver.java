@@ -18,6 +18,8 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
@@ -26,6 +28,9 @@ import java.util.function.Consumer;
  */
 public final class ReactiveClientDriver implements BenchmarkDriver {
     private static final long BYTES_IN_FLIGHT = 128 << 20;
+
+    /** Outlasts a power failure. */
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
 
     /** Pass-through serializer that avoids a copy on write. */
     private static final Serializer<byte[]> BYTES = new Serializer<>() {
@@ -58,15 +63,21 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
     }
 
     /** Connects with the same security settings as the Pravega client driver. */
-    private static HeadraceClient connect(String controller) throws IOException {
+    private static HeadraceClient connect(String controllers) throws IOException {
         String security = System.getProperty("security");
         if (security == null) {
-            return HeadraceClient.connect(URI.create("tcp://" + controller));
+            return HeadraceClient.connect(options("tcp://", controllers));
         }
         String password = Files.readString(Path.of(security, "admin-password")).strip();
-        return HeadraceClient.connect(ClientOptions.of(URI.create("tls://" + controller))
+        return HeadraceClient.connect(options("tls://", controllers)
                 .withTrust(Path.of(security, "authority.pem"))
                 .withCredentials(Credentials.password("admin", password)));
+    }
+
+    private static ClientOptions options(String scheme, String controllers) {
+        return ClientOptions.of(Arrays.stream(controllers.split(","))
+                .map(controller -> URI.create(scheme + controller))
+                .toArray(URI[]::new));
     }
 
     @Override
@@ -106,8 +117,8 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
 
     @Override
     public Writer writer() {
-        EventWriter<byte[]> writer =
-                client.writer(stream, BYTES, WriterOptions.defaults().withMaxBytesInFlight(BYTES_IN_FLIGHT));
+        EventWriter<byte[]> writer = client.writer(
+                stream, BYTES, WriterOptions.defaults().withMaxBytesInFlight(BYTES_IN_FLIGHT).withDeadline(DEADLINE));
         return (key, event, acknowledged) ->
                 writer.write(key, event).subscribe(durable -> acknowledged.run(), BenchmarkDriver::fail);
     }

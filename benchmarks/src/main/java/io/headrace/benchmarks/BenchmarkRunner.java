@@ -62,6 +62,10 @@ public final class BenchmarkRunner {
             new ReplicationBenchmark(driver, results).register(measurements);
             return measurements;
         }
+        if (MachineFaultBenchmark.isEnabled()) {
+            new MachineFaultBenchmark(directory, results).register(measurements, driver);
+            return measurements;
+        }
         WriteBenchmark writes = new WriteBenchmark(driver, results);
         measurements.add("disk", () -> DiskBenchmark.measure(directory, results));
         measurements.add(WARM_UP, writes::warmUp);
