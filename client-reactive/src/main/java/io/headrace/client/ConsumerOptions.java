@@ -80,8 +80,8 @@ public final class ConsumerOptions {
     }
 
     /**
-     * Returns the maximum number of events that the member holds beyond the group's position, by default 10,000. The
-     * limit is divided equally among the member's segments.
+     * Returns the maximum number of unfinished events that the member holds, by default 10,000. With {@code transform},
+     * an event counts until its output is committed. The limit is divided equally among the member's segments.
      */
     public int maxPendingEvents() {
         return values.maxPendingEvents;

@@ -2,6 +2,7 @@
 package io.headrace.client.internal.format;
 
 import io.headrace.client.internal.group.SegmentProgress;
+import io.headrace.client.internal.group.SegmentProgress.Role;
 import io.headrace.codecs.versioned.VersionedReader;
 import io.headrace.codecs.versioned.VersionedWriter;
 import io.headrace.codecs.wire.WireFormatException;
@@ -15,6 +16,9 @@ import java.util.TreeMap;
  * compact. Each value has the offset; the ranges, each as its distance from the previous end and its length; and the
  * failures, each as its distance from the previous one and its count. The first distances start at the offset. The
  * number of owners comes last.
+ *
+ * <p>The revision has one map for each {@link Role}, in their order; empty maps at the end are omitted. Version 0.4.0 reads only
+ * the first, because it would keep an early segment's progress after discarding that of its predecessor.
  */
 final class SegmentProgressFormat {
     private static final int MIN_SEGMENT_BYTES = 6;
@@ -23,7 +27,16 @@ final class SegmentProgressFormat {
     private SegmentProgressFormat() {}
 
     static void write(VersionedWriter fields, Map<String, SegmentProgress> bySegment) {
-        fields.map(new TreeMap<>(bySegment), (segment, progress) -> writeOne(fields.utf(segment), progress));
+        Map<String, SegmentProgress> remaining = new TreeMap<>(bySegment);
+        for (Role role : Role.values()) {
+            Map<String, SegmentProgress> inRole = new TreeMap<>(remaining);
+            inRole.values().removeIf(progress -> progress.role() != role);
+            fields.map(inRole, (segment, progress) -> writeOne(fields.utf(segment), progress));
+            remaining.keySet().removeAll(inRole.keySet());
+            if (remaining.isEmpty()) {
+                return;
+            }
+        }
     }
 
     private static void writeOne(VersionedWriter fields, SegmentProgress progress) {
@@ -45,13 +58,18 @@ final class SegmentProgressFormat {
 
     static SortedMap<String, SegmentProgress> read(VersionedReader fields) {
         SortedMap<String, SegmentProgress> bySegment = new TreeMap<>();
-        for (int remaining = fields.count(MIN_SEGMENT_BYTES); remaining > 0; remaining--) {
-            bySegment.put(fields.utf(), readOne(fields));
+        for (Role role : Role.values()) {
+            for (int remaining = fields.count(MIN_SEGMENT_BYTES); remaining > 0; remaining--) {
+                bySegment.put(fields.utf(), readOne(fields, role));
+            }
+            if (!fields.buffer().isReadable()) {
+                break;
+            }
         }
         return bySegment;
     }
 
-    private static SegmentProgress readOne(VersionedReader fields) {
+    private static SegmentProgress readOne(VersionedReader fields, Role role) {
         long offset = readOffset(fields, 0);
         NavigableMap<Long, Long> processed = new TreeMap<>();
         long previous = offset;
@@ -66,7 +84,7 @@ final class SegmentProgressFormat {
             previous = readOffset(fields, previous);
             failures.put(previous, fields.compactInt());
         }
-        return new SegmentProgress(offset, processed, failures, fields.compactInt());
+        return new SegmentProgress(offset, processed, failures, fields.compactInt(), role);
     }
 
     private static long readOffset(VersionedReader fields, long previous) {

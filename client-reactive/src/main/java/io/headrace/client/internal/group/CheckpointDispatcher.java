@@ -8,6 +8,7 @@ import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -73,8 +74,18 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     }
 
     @Override
+    public boolean supportsEarlySuccessors() {
+        return false;
+    }
+
+    @Override
     public void open(
-            String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
+            String segment,
+            SegmentPosition position,
+            long endOffset,
+            SegmentProgress progress,
+            Collection<String> predecessors,
+            Runnable onFinished) {
         processed.put(segment, position.offset());
         source.open(segment, position, endOffset, onFinished);
     }
@@ -104,7 +115,7 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
     }
 
     @Override
-    public SegmentProgress progress(String segment, int maxEntries) {
+    public SegmentProgress progress(String segment, boolean isEarly, int maxEntries) {
         return SegmentProgress.NONE;
     }
 

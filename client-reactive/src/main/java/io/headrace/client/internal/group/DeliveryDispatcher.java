@@ -13,12 +13,14 @@ import io.headrace.client.Serializer;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import io.headrace.client.internal.group.DeliveryWindow.State;
+import io.headrace.client.internal.group.SegmentProgress.Role;
 import io.headrace.client.internal.read.EventDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,6 +52,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     private static final Duration MAX_PROBE_INTERVAL = Duration.ofSeconds(1);
 
+    /** A shorter range of processed events is read again, which is faster than a new request. */
+    private static final long MIN_SKIP_BYTES = 1 << 20;
+
     /** The lifecycle of an open segment. */
     private enum Phase {
         READING,
@@ -62,11 +68,19 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     private static final class Segment {
         final DeliveryWindow window;
+
+        /** Starts reading at an offset. */
+        final LongConsumer opener;
+
         Phase phase = Phase.READING;
         boolean isPaused;
+        boolean isStalled;
+        boolean isPauseReported;
 
-        Segment(DeliveryWindow window) {
+        Segment(DeliveryWindow window, LongConsumer opener) {
             this.window = window;
+            this.opener = opener;
+            this.isStalled = window.inherited.role() == Role.STALLED;
         }
     }
 
@@ -144,14 +158,31 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     @Override
+    public boolean supportsEarlySuccessors() {
+        return committer == null;
+    }
+
+    @Override
     public void open(
-            String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished) {
-        segments.put(segment, new Segment(new DeliveryWindow(segment, options.keyOrder(), ready, progress)));
-        crashes.onOpened(segment, position.offset(), progress.owners(), owner());
+            String name,
+            SegmentPosition position,
+            long endOffset,
+            SegmentProgress progress,
+            Collection<String> predecessors,
+            Runnable onFinished) {
+        DeliveryWindow window = new DeliveryWindow(name, options.keyOrder(), committer != null, ready, progress);
+        predecessors.forEach(predecessor -> window.follow(segment(predecessor).window));
+        Segment segment = new Segment(window, offset -> {
+            window.skipTo(offset);
+            source.open(name, new SegmentPosition(offset, position.range()), endOffset, onFinished);
+        });
+        segments.put(name, segment);
+        long start = committer == null ? progress.nextUnprocessed(position.offset()) : position.offset();
+        crashes.onOpened(name, start, progress.owners(), owner());
         if (committer != null) {
             committer.onSegmentAcquired();
         }
-        source.open(segment, position, endOffset, onFinished);
+        segment.opener.accept(start);
     }
 
     @Override
@@ -172,6 +203,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             });
         } else {
             segment.phase = Phase.FINISHED;
+            segment.isStalled = committer == null;
         }
         onWindowChanged(segment);
     }
@@ -191,7 +223,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public void close(String name) {
-        segment(name).window.abandonWaiting();
+        segment(name).window.close();
         pendingBytes -= segment(name).window.bytes();
         segments.remove(name);
         source.close(name);
@@ -206,11 +238,18 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     @Override
-    public SegmentProgress progress(String name, int maxEntries) {
+    public SegmentProgress progress(String name, boolean isEarly, int maxEntries) {
         DeliveryWindow window = segment(name).window;
+        if (isEarly) {
+            return window.progress(0, maxEntries, crashes::failuresOf).withRole(Role.EARLY);
+        }
+        long offset = processedOffset(name);
         boolean hasEndedCleanly = (isStopped && window.isFinished()) || isDrained(name);
-        return window.progress(source.offset(name), committer != null, maxEntries, crashes::failuresOf)
-                .withOwners(crashes.ownersOf(window, processedOffset(name), hasEndedCleanly));
+        SegmentProgress progress =
+                offset < 0 ? SegmentProgress.NONE : window.progress(offset, maxEntries, crashes::failuresOf);
+        boolean isStalled = segment(name).isStalled && !progress.failures().isEmpty();
+        return progress.withOwners(crashes.ownersOf(window, offset, hasEndedCleanly))
+                .withRole(isStalled ? Role.STALLED : Role.CURRENT);
     }
 
     @Override
@@ -287,13 +326,25 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             long before = segment.window.bytes();
             segment.window.add(event);
             pendingBytes += segment.window.bytes() - before;
-            advance(segment.window);
             onAdded.run();
         });
         Segment emitted = emitting;
         emitting = null;
         if (emitted != null) {
+            skipProcessed(emitted);
             updateFlowControl(emitted);
+        }
+    }
+
+    /** After a handover, minutes of processed events may follow a failing one. */
+    private void skipProcessed(Segment segment) {
+        DeliveryWindow window = segment.window;
+        if (committer == null && !window.inherited.isEmpty() && segment.phase == Phase.READING && !isStopped) {
+            long next = window.inherited.nextUnprocessed(window.endOffset());
+            if (next - window.endOffset() >= MIN_SKIP_BYTES) {
+                source.close(window.segment);
+                segment.opener.accept(next);
+            }
         }
     }
 
@@ -396,25 +447,19 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     }
 
     private void onProcessed(Entry entry, List<StreamRecord<ByteBuffer>> output, long outputBytes) {
+        long before = entry.window.bytes();
         entry.window.onProcessed(entry, output, outputBytes);
-        pendingBytes += outputBytes;
-        advance(entry.window);
+        pendingBytes += entry.window.bytes() - before;
         // After a synchronous acknowledgement, emitNext updates the flow control and the subscriber's turn continues.
         if (committer != null || emitting == null || emitting.window != entry.window) {
             onWindowChanged(segment(entry.window.segment));
         }
     }
 
-    private void advance(DeliveryWindow window) {
-        while (committer == null && window.hasProcessedPrefix()) {
-            removeFirst(window);
-        }
-    }
-
-    private void removeFirst(DeliveryWindow window) {
-        long before = window.bytes();
-        window.removeFirst();
-        pendingBytes -= before - window.bytes();
+    private void onCommitted(Entry entry) {
+        long before = entry.window.bytes();
+        entry.window.remove(entry);
+        pendingBytes += entry.window.bytes() - before;
     }
 
     /** A batch that never started can be delivered as a batch again. */
@@ -456,8 +501,32 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
                 ready.add(entry);
                 owner().wakeSubscriber();
             });
+            reportPause(entry);
         }
         onWindowChanged(segment);
+    }
+
+    /** Warns once if failing events delay other keys, because the events that wait for them have reached the limits. */
+    private void reportPause(Entry failed) {
+        if (failed.failures < FailureResolver.ATTEMPTS_BEFORE_WARNING || !ready.isEmpty()) {
+            return;
+        }
+        for (Segment segment : segments.values()) {
+            boolean isPaused = segment.phase == Phase.READING && (segment.isPaused || isFull());
+            if (isPaused
+                    && !segment.isPauseReported
+                    && segment.window.deliveries().findAny().isEmpty()) {
+                LOG.warn(
+                        "Reading segment {} has paused with {} waiting events of {} bytes, while event {} keeps failing;"
+                                + " fix the cause, or increase ConsumerOptions.maxPending",
+                        segment.window.segment,
+                        segment.window.size(),
+                        segment.window.bytes(),
+                        failed.event.pointer());
+                segment.isPauseReported = true;
+            }
+            segment.isPauseReported &= isPaused;
+        }
     }
 
     @Override
@@ -514,7 +583,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             output.addAll(entry.output);
         }
         return new OutputCommitter.Batch(output, offsets, () -> {
-            entries.forEach(entry -> removeFirst(entry.window));
+            entries.forEach(this::onCommitted);
             offsets.keySet().forEach(name -> onWindowChanged(segment(name)));
         });
     }

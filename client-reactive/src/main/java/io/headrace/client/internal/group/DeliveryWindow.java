@@ -10,21 +10,25 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the events of one segment from the first unprocessed event to the last event read. Decides which of them may be
- * delivered, and how far the position may advance. Performs no I/O. Not thread-safe.
+ * Holds the events of one segment that have been read but are not done yet. Decides which of them may be delivered, and
+ * how far the position may advance. Performs no I/O. Not thread-safe.
  *
- * <p>In an ordered window, an event waits for the previous event with the same key. Events without a stored key may
- * have been written with any routing key, so they wait for all previous events and delay all later ones.
+ * <p>In an ordered window, an event waits for the previous event with the same key, which may be in the window of an
+ * earlier segment. Events without a stored key may have been written with any routing key, so they wait for all previous
+ * events and delay all later ones.
  */
 final class DeliveryWindow {
 
@@ -65,6 +69,8 @@ final class DeliveryWindow {
         @Nullable
         Entry nextWithKey;
 
+        private @Nullable Entry previous;
+        private @Nullable Entry next;
         private boolean hasUnprocessedPredecessor;
         private long bytes;
 
@@ -84,10 +90,15 @@ final class DeliveryWindow {
     private final DeliveryQueue ready;
 
     /** The progress that the segment's previous owners have stored. */
-    private final SegmentProgress inherited;
+    final SegmentProgress inherited;
 
-    /** All entries, in offset order. */
-    private final Deque<Entry> entries = new ArrayDeque<>();
+    /** Whether processed entries stay until their output has been committed. */
+    private final boolean hasOutput;
+
+    /** The ends of the list of entries, in offset order. */
+    private @Nullable Entry first;
+
+    private @Nullable Entry last;
 
     /** The last unprocessed entry with each key, excluding {@link #held}. */
     private final Map<Object, Entry> lastByKey = new HashMap<>();
@@ -95,28 +106,74 @@ final class DeliveryWindow {
     /** Entries that wait at a boundary between events with and without keys. */
     private final Deque<Entry> held = new ArrayDeque<>();
 
-    private long bytes;
-    private int unfinished;
+    /** The open windows of all earlier segments with the same keys. They receive no further events. */
+    private final Set<DeliveryWindow> ancestors = new LinkedHashSet<>();
 
-    DeliveryWindow(String segment, boolean isOrdered, DeliveryQueue ready, SegmentProgress inherited) {
+    private final List<DeliveryWindow> descendants = new ArrayList<>();
+
+    /** The first entry of each key that waits for an ancestor. */
+    private final Map<Object, Entry> blocked = new LinkedHashMap<>();
+
+    /** All events before this offset have been added or were processed earlier. */
+    private long endOffset;
+
+    private long lastProcessedOffset = -1;
+    private long bytes;
+    private int size;
+    private int unfinished;
+    private boolean hasAbandonedEntries;
+
+    DeliveryWindow(
+            String segment, boolean isOrdered, boolean hasOutput, DeliveryQueue ready, SegmentProgress inherited) {
         this.inherited = inherited;
         this.segment = segment;
         this.isOrdered = isOrdered;
+        this.hasOutput = hasOutput;
         this.ready = ready;
+    }
+
+    /** Makes this window's events wait for those of a predecessor that has been read to its end. */
+    void follow(DeliveryWindow predecessor) {
+        Stream.concat(predecessor.ancestors.stream(), Stream.of(predecessor))
+                .filter(ancestors::add)
+                .forEach(ancestor -> ancestor.descendants.add(this));
+    }
+
+    /** Abandons the waiting entries, and detaches the window from the others. */
+    void close() {
+        abandonWaiting();
+        ancestors.forEach(ancestor -> ancestor.descendants.remove(this));
+        if (!hasAbandonedEntries) {
+            descendants.forEach(descendant -> descendant.ancestors.remove(this));
+        }
+    }
+
+    /** Returns the offset up to which the segment has been read or skipped. */
+    long endOffset() {
+        return endOffset;
+    }
+
+    /** Passes over processed events without reading them. */
+    void skipTo(long offset) {
+        endOffset = offset;
     }
 
     /** Adds the segment's next event. */
     void add(Event<ByteBuffer> event) {
+        long offset = event.pointer().offset();
+        endOffset = offset + event.pointer().length();
+        boolean isProcessed = !inherited.isEmpty() && inherited.isProcessed(offset);
+        if (isProcessed && !hasOutput) {
+            return;
+        }
         Object key = isOrdered ? event.keyBytes().map(Object.class::cast).orElse(NO_KEY) : NO_KEY;
         Entry entry = new Entry(this, event, key);
-        entries.add(entry);
-        bytes += entry.bytes;
+        link(entry);
+        if (isProcessed) {
+            entry.state = State.PROCESSED;
+            return;
+        }
         if (!inherited.isEmpty()) {
-            long offset = event.pointer().offset();
-            if (inherited.isProcessed(offset)) {
-                entry.state = State.PROCESSED;
-                return;
-            }
             entry.failures = inherited.failures().getOrDefault(offset, 0);
         }
         unfinished++;
@@ -129,17 +186,69 @@ final class DeliveryWindow {
         }
     }
 
+    private void link(Entry entry) {
+        entry.previous = last;
+        if (last == null) {
+            first = entry;
+        } else {
+            last.next = entry;
+        }
+        last = entry;
+        size++;
+        bytes += entry.bytes;
+    }
+
+    /** Forgets a processed entry. With output, it must be the first. */
+    void remove(Entry entry) {
+        if (entry.previous == null) {
+            first = entry.next;
+        } else {
+            entry.previous.next = entry.next;
+        }
+        if (entry.next == null) {
+            last = entry.previous;
+        } else {
+            entry.next.previous = entry.previous;
+        }
+        entry.previous = null;
+        entry.next = null;
+        size--;
+        bytes -= entry.bytes;
+    }
+
+    private Stream<Entry> entries() {
+        return Stream.iterate(first, Objects::nonNull, entry -> entry.next);
+    }
+
     private boolean mayAdmit(Entry entry) {
         return lastByKey.isEmpty() || lastByKey.containsKey(NO_KEY) == (entry.key == NO_KEY);
     }
 
     private void admit(Entry entry) {
         Entry previous = lastByKey.put(entry.key, entry);
-        if (previous == null) {
-            ready.add(entry);
-        } else {
+        if (previous != null) {
             previous.nextWithKey = entry;
             entry.hasUnprocessedPredecessor = true;
+        } else if (isBlockedByAncestor(entry.key)) {
+            blocked.put(entry.key, entry);
+        } else {
+            ready.add(entry);
+        }
+    }
+
+    private boolean isBlockedByAncestor(Object key) {
+        return !ancestors.isEmpty() && ancestors.stream().anyMatch(ancestor -> ancestor.blocks(key));
+    }
+
+    private boolean blocks(Object key) {
+        return hasAbandonedEntries
+                || !held.isEmpty()
+                || (key == NO_KEY ? unfinished > 0 : lastByKey.containsKey(key) || lastByKey.containsKey(NO_KEY));
+    }
+
+    private void unblock(Object key) {
+        if (blocked.containsKey(key) && !isBlockedByAncestor(key)) {
+            ready.add(blocked.remove(key));
         }
     }
 
@@ -149,6 +258,11 @@ final class DeliveryWindow {
         entry.output = output;
         entry.bytes += outputBytes;
         bytes += outputBytes;
+        lastProcessedOffset =
+                Math.max(lastProcessedOffset, entry.event.pointer().offset());
+        if (!hasOutput) {
+            remove(entry);
+        }
         if (!isOrdered) {
             return;
         }
@@ -162,10 +276,19 @@ final class DeliveryWindow {
             }
         } else {
             // If the next entry has been abandoned, so have all later ones with this key.
-            lastByKey.remove(entry.key);
+            onKeyFinished(entry.key);
         }
+    }
+
+    private void onKeyFinished(Object key) {
+        lastByKey.remove(key);
+        boolean isBoundary = lastByKey.isEmpty();
         while (!held.isEmpty() && mayAdmit(held.element())) {
             admit(held.remove());
+        }
+        for (int i = 0; i < descendants.size() && held.isEmpty(); i++) {
+            DeliveryWindow descendant = descendants.get(i);
+            (isBoundary ? List.copyOf(descendant.blocked.keySet()) : List.of(key)).forEach(descendant::unblock);
         }
     }
 
@@ -184,11 +307,9 @@ final class DeliveryWindow {
 
     /** Abandons the entries after the last one that has been attempted, so that no event is processed twice. */
     void abandonUnstarted() {
-        for (var newest = entries.descendingIterator(); newest.hasNext(); ) {
-            Entry entry = newest.next();
-            if (entry.wasDelivered) {
-                break;
-            }
+        for (Entry entry = last;
+                entry != null && !entry.wasDelivered && entry.event.pointer().offset() > lastProcessedOffset;
+                entry = entry.previous) {
             abandon(entry);
         }
         removeAbandonedFromQueues();
@@ -196,7 +317,7 @@ final class DeliveryWindow {
 
     /** Abandons all entries that are not in progress. */
     void abandonWaiting() {
-        entries.forEach(this::abandon);
+        entries().forEach(this::abandon);
         removeAbandonedFromQueues();
     }
 
@@ -204,39 +325,27 @@ final class DeliveryWindow {
         if (entry.state == State.WAITING) {
             entry.retryTimer.cancel();
             finish(entry, State.ABANDONED);
+            hasAbandonedEntries = true;
         }
     }
 
     private void removeAbandonedFromQueues() {
         held.removeIf(entry -> entry.state == State.ABANDONED);
+        blocked.values().removeIf(entry -> entry.state == State.ABANDONED);
         ready.removeAbandoned();
     }
 
     /** Returns the processed entries before the first gap. */
     List<Entry> processedPrefix() {
-        List<Entry> prefix = new ArrayList<>();
-        for (Entry entry : entries) {
-            if (entry.state != State.PROCESSED) {
-                break;
-            }
-            prefix.add(entry);
-        }
-        return prefix;
+        return entries().takeWhile(entry -> entry.state == State.PROCESSED).toList();
     }
 
     boolean hasProcessedPrefix() {
-        Entry first = entries.peek();
         return first != null && first.state == State.PROCESSED;
-    }
-
-    /** Advances the position past the first entry, which must have been processed. */
-    void removeFirst() {
-        bytes -= entries.remove().bytes;
     }
 
     /** Returns the offset of the first entry, or empty if the position has reached the last event read. */
     OptionalLong firstOffset() {
-        Entry first = entries.peek();
         return first == null
                 ? OptionalLong.empty()
                 : OptionalLong.of(first.event.pointer().offset());
@@ -250,27 +359,30 @@ final class DeliveryWindow {
     /**
      * Returns the progress to store.
      *
-     * @param readOffset the offset of the next event to read, or a negative number at the end of the segment
-     * @param hasOutput whether processed events count only once their output has been committed
+     * @param from the offset at which the next owner resumes
      */
-    SegmentProgress progress(long readOffset, boolean hasOutput, int maxEntries, ToIntFunction<Entry> failures) {
+    SegmentProgress progress(long from, int maxEntries, ToIntFunction<Entry> failures) {
         SegmentProgress.Builder progress = new SegmentProgress.Builder(maxEntries);
-        for (Entry entry : entries) {
+        long gapEnd = from;
+        for (Entry entry = first; entry != null; entry = entry.next) {
             EventPointer pointer = entry.event.pointer();
+            if (!hasOutput) {
+                progress.addProcessed(gapEnd, pointer.offset());
+            }
             if (entry.state != State.PROCESSED) {
                 progress.addFailures(pointer.offset(), failures.applyAsInt(entry));
-            } else if (!hasOutput) {
-                progress.addProcessed(pointer.offset(), pointer.offset() + pointer.length());
             }
+            gapEnd = pointer.offset() + pointer.length();
         }
-        if (readOffset >= 0) {
-            progress.addTail(inherited, readOffset);
+        if (!hasOutput) {
+            progress.addProcessed(gapEnd, endOffset);
         }
-        return progress.build(firstOffset().orElse(readOffset));
+        progress.addTail(inherited, Math.max(from, endOffset));
+        return progress.build(from);
     }
 
     int size() {
-        return entries.size();
+        return size;
     }
 
     /** Returns the size of all events and their output. */
@@ -279,7 +391,7 @@ final class DeliveryWindow {
     }
 
     Optional<PendingDelivery<?>> deliveryOf(EventPointer event) {
-        return entries.stream()
+        return entries()
                 .filter(entry -> entry.event.pointer().equals(event))
                 .findFirst()
                 .map(entry -> entry.delivery);
@@ -287,6 +399,6 @@ final class DeliveryWindow {
 
     /** Returns the unanswered deliveries. A batch occurs once for each of its events. */
     Stream<PendingDelivery<?>> deliveries() {
-        return entries.stream().<PendingDelivery<?>>map(entry -> entry.delivery).filter(Objects::nonNull);
+        return entries().<PendingDelivery<?>>map(entry -> entry.delivery).filter(Objects::nonNull);
     }
 }

@@ -4,6 +4,7 @@ package io.headrace.client.internal.group;
 import io.headrace.client.EventPointer;
 import io.headrace.client.Position.SegmentPosition;
 import io.vertx.core.Future;
+import java.util.Collection;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,8 +45,21 @@ interface EventDispatcher<I> {
     /** Returns the progress to store when the member acquires a segment with the given one. */
     SegmentProgress inherit(SegmentProgress progress);
 
-    /** Starts reading a segment; see {@link SegmentSource#open}. */
-    void open(String segment, SegmentPosition position, long endOffset, SegmentProgress progress, Runnable onFinished);
+    /** Returns whether events are done individually, so that a successor can be read before its predecessors are complete. */
+    boolean supportsEarlySuccessors();
+
+    /**
+     * Starts reading a segment; see {@link SegmentSource#open}.
+     *
+     * @param predecessors the open segments whose events precede this one's; empty unless it is an early successor
+     */
+    void open(
+            String segment,
+            SegmentPosition position,
+            long endOffset,
+            SegmentProgress progress,
+            Collection<String> predecessors,
+            Runnable onFinished);
 
     /** Starts winding down a segment that will be released, or that has been read to its end. */
     void drain(String segment, boolean isReleasing);
@@ -59,8 +73,12 @@ interface EventDispatcher<I> {
     /** Returns the offset before which all events have been processed, at which another member would resume. */
     long processedOffset(String segment);
 
-    /** Returns the progress beyond {@link #processedOffset}, with up to {@code maxEntries} ranges and failure counts. */
-    SegmentProgress progress(String segment, int maxEntries);
+    /**
+     * Returns the progress beyond {@link #processedOffset}, with up to {@code maxEntries} ranges and failure counts.
+     *
+     * @param isEarly whether the group has no offset for the segment yet, so that the progress starts at 0
+     */
+    SegmentProgress progress(String segment, boolean isEarly, int maxEntries);
 
     /** Returns the offset to report as the member's progress, which is not before {@link #processedOffset}. */
     long reportedOffset(String segment);

@@ -29,7 +29,7 @@ final class FailureResolver {
     private static final Logger LOG = LoggerFactory.getLogger(FailureResolver.class);
 
     /** Retries can last minutes, so they must not stay silent. */
-    private static final int ATTEMPTS_BEFORE_WARNING = 5;
+    static final int ATTEMPTS_BEFORE_WARNING = 5;
 
     /** Limits the search for a {@link HandlerException}, because causes can form a cycle. */
     private static final int MAX_CAUSE_DEPTH = 16;

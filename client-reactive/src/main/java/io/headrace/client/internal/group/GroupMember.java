@@ -128,7 +128,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         this.sessions = new SessionMonitor(environment::remainingLeaseMillis, this::wakeMember);
         this.lease = new MemberLease(environment, id, this);
         this.assignment =
-                new MemberAssignment(this.id, dispatcher, random, environment.nanoTime(), this::resolveSuccessors);
+                new MemberAssignment(this.id, dispatcher, random, environment::nanoTime, this::resolveSuccessors);
     }
 
     /**
@@ -455,6 +455,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         if (sessions.hasSuspects()
                 || state.updating()
                 || !state.unassigned().isEmpty()
+                || assignment.isAwaitingStall(roundStartNanos)
                 || !publication.isComplete()
                 || state.isAtEnd()) {
             requestRound(SessionMonitor.SUSPECT_INTERVAL);

@@ -19,6 +19,7 @@ import io.headrace.client.internal.group.GroupRecord.SetPublished;
 import io.headrace.client.internal.group.GroupRecord.SetUpdating;
 import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
+import io.headrace.client.internal.group.SegmentProgress.Role;
 import io.headrace.codecs.name.SegmentName;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -97,6 +98,24 @@ public record GroupState(
 
     SegmentProgress progressIn(String segment) {
         return progress.getOrDefault(segment, SegmentProgress.NONE);
+    }
+
+    /** Returns whether a segment is assigned or unassigned, as opposed to complete or not yet reached. */
+    boolean isCurrent(String segment) {
+        return lastRead.containsKey(segment);
+    }
+
+    /** Returns the progress of the {@linkplain EarlySuccessors early successors} in a segment's stream. */
+    Map<String, SegmentProgress> earlyProgress(String segment) {
+        Map<String, SegmentProgress> early = new TreeMap<>(inStreamOf(segment, progress));
+        early.values().removeIf(value -> value.role() != Role.EARLY);
+        return early;
+    }
+
+    /** Returns a view of the entries whose segments belong to the same stream as the given one. */
+    static <V> SortedMap<String, V> inStreamOf(String segment, SortedMap<String, V> bySegment) {
+        String stream = segment.substring(0, segment.lastIndexOf('/') + 1);
+        return bySegment.subMap(stream, stream + Character.MAX_VALUE);
     }
 
     /** Returns the number of assigned and unassigned segments. */
@@ -376,6 +395,11 @@ public record GroupState(
             }
             SortedMap<String, Long> last = new TreeMap<>(segments);
             last.replaceAll((segment, offset) -> remove.offsets().getOrDefault(segment, offset));
+            last.forEach((segment, offset) -> {
+                if (offset >= 0 && offset < segments.getOrDefault(segment, offset)) {
+                    discardEarlyProgress(segment);
+                }
+            });
             unassigned.putAll(last);
             distances.remove(remove.reader());
             checkpoints = checkpoints.removeReader(remove.reader(), last);
@@ -409,6 +433,11 @@ public record GroupState(
             assigned.put(acquire.reader(), segments);
             // A reader that ignores the progress repeats a key's older events, so its newer ones must be repeated too.
             progress.remove(acquire.segment());
+            discardEarlyProgress(acquire.segment());
+        }
+
+        private void discardEarlyProgress(String segment) {
+            inStreamOf(segment, progress).values().removeIf(value -> value.role() == Role.EARLY);
         }
 
         private void updateDistance(UpdateDistance update) {
@@ -452,6 +481,7 @@ public record GroupState(
                 if (remaining.isEmpty()) {
                     unassigned.put(name, 0L);
                     lastRead.putIfAbsent(name, 0L);
+                    progress.computeIfPresent(name, (ready, early) -> early.withRole(Role.CURRENT));
                 }
             });
             future.values().removeIf(remaining -> remaining.isEmpty());
@@ -469,7 +499,8 @@ public record GroupState(
                 segments.replaceAll((segment, offset) -> pass.offsets().getOrDefault(segment, offset));
                 assigned.put(pass.reader(), segments);
                 pass.progress().forEach((segment, value) -> {
-                    if (segments.containsKey(segment)) {
+                    boolean isEarly = !lastRead.containsKey(segment) && (value.isEmpty() || value.role() == Role.EARLY);
+                    if (isEarly || segments.containsKey(segment)) {
                         putProgress(segment, value);
                     }
                 });

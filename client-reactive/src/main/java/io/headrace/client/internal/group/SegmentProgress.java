@@ -14,10 +14,22 @@ import java.util.TreeMap;
  * @param processed the end offset of each range of processed events, by start offset
  * @param failures the number of failed attempts, by event offset
  * @param owners the number of consecutive owners that have not advanced, including the current one; see {@link CrashGuard}
+ * @param role the segment's relation to failing events in sealed segments
  */
 public record SegmentProgress(
-        long offset, NavigableMap<Long, Long> processed, NavigableMap<Long, Integer> failures, int owners) {
-    public static final SegmentProgress NONE = new SegmentProgress(0, new TreeMap<>(), new TreeMap<>(), 0);
+        long offset, NavigableMap<Long, Long> processed, NavigableMap<Long, Integer> failures, int owners, Role role) {
+    public static final SegmentProgress NONE =
+            new SegmentProgress(0, new TreeMap<>(), new TreeMap<>(), 0, Role.CURRENT);
+
+    /** See {@link EarlySuccessors}. The stored format depends on the order. */
+    public enum Role {
+        /** The segment is assigned or unassigned, and is not stalled. */
+        CURRENT,
+        /** The segment has been read to its end, and one of its unfinished events has failed. */
+        STALLED,
+        /** The segment has an incomplete predecessor. Its progress is valid only together with the predecessor's. */
+        EARLY
+    }
 
     /** Bounds the size of a commit. An entry typically takes 2 to 6 bytes. */
     private static final int MAX_SEGMENT_ENTRIES = 1 << 13;
@@ -40,13 +52,22 @@ public record SegmentProgress(
     }
 
     SegmentProgress withOwners(int count) {
-        SegmentProgress changed = new SegmentProgress(offset, processed, failures, count);
+        SegmentProgress changed = new SegmentProgress(offset, processed, failures, count, role);
         return changed.isEmpty() ? NONE : changed;
     }
 
+    SegmentProgress withRole(Role newRole) {
+        return isEmpty() ? NONE : new SegmentProgress(offset, processed, failures, owners, newRole);
+    }
+
     boolean isProcessed(long eventOffset) {
-        Map.Entry<Long, Long> range = processed.floorEntry(eventOffset);
-        return range != null && eventOffset < range.getValue();
+        return nextUnprocessed(eventOffset) > eventOffset;
+    }
+
+    /** Returns the end of the processed range that contains an offset, or else the offset itself. */
+    long nextUnprocessed(long from) {
+        Map.Entry<Long, Long> range = processed.floorEntry(from);
+        return range == null ? from : Math.max(from, range.getValue());
     }
 
     /** Collects progress in offset order, and drops the entries that exceed a limit. */
@@ -60,6 +81,9 @@ public record SegmentProgress(
         }
 
         void addProcessed(long start, long end) {
+            if (start >= end) {
+                return;
+            }
             Map.Entry<Long, Long> last = processed.lastEntry();
             if (last != null && last.getValue() == start) {
                 processed.put(last.getKey(), end);
@@ -76,18 +100,14 @@ public record SegmentProgress(
 
         /** Adds the part of {@code other} that starts at {@code from}. */
         void addTail(SegmentProgress other, long from) {
-            other.processed.forEach((start, end) -> {
-                if (end > from) {
-                    addProcessed(Math.max(start, from), end);
-                }
-            });
+            other.processed.forEach((start, end) -> addProcessed(Math.max(start, from), end));
             other.failures.tailMap(from).forEach(this::addFailures);
         }
 
         SegmentProgress build(long offset) {
             return processed.isEmpty() && failures.isEmpty()
                     ? NONE
-                    : new SegmentProgress(offset, processed, failures, 0);
+                    : new SegmentProgress(offset, processed, failures, 0, Role.CURRENT);
         }
     }
 }

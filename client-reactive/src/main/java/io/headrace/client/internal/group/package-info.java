@@ -24,7 +24,8 @@
  * in one append. Its {@link io.headrace.client.internal.group.EventDispatcher} delivers the events and decides when they
  * count as processed: on acknowledgement ({@code DeliveryDispatcher}, with the pure {@code DeliveryWindow}) or at a
  * checkpoint ({@code CheckpointDispatcher}). A segment is released or completed only when none of its events is being
- * processed, which preserves key order through rebalancing and scaling.
+ * processed, which preserves key order through rebalancing and scaling. {@code EarlySuccessors} describes how the other keys
+ * continue in the meantime.
  *
  * <p><b>Stops and resets.</b> Handlers may run on another thread, so {@code PendingDelivery} checks the consumer's state
  * and the lease when a call starts. {@code RunningConsumer} drains the calls, and {@code GroupResetter} describes resets.

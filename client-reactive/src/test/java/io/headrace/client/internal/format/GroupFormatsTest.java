@@ -33,6 +33,7 @@ import io.headrace.client.internal.group.GroupRecord.Start;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.client.internal.group.GroupState;
 import io.headrace.client.internal.group.SegmentProgress;
+import io.headrace.client.internal.group.SegmentProgress.Role;
 import io.headrace.codecs.wire.WireFormatException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -87,17 +88,26 @@ final class GroupFormatsTest {
                         + "0010 73632f73742f312e2365706f63682e31 bff0000000000000 bff0000000000000");
     }
 
-    private static PassCheckpoint commitWithProgress() {
-        var progress =
-                new SegmentProgress(5, new TreeMap<>(Map.of(15L, 25L, 30L, 130L)), new TreeMap<>(Map.of(25L, 3)), 2);
+    private static PassCheckpoint commitWithProgress(Role role) {
+        var progress = new SegmentProgress(
+                5, new TreeMap<>(Map.of(15L, 25L, 30L, 130L)), new TreeMap<>(Map.of(25L, 3)), 2, role);
         return new PassCheckpoint("c", "r1", Map.of(), Map.of(SEGMENT, progress));
     }
 
     @Test
     void writesProgressAsAdditionalRevision() {
         assertRecord(
-                commitWithProgress(),
+                commitWithProgress(Role.CURRENT),
                 "00 08 00 02 00 00000008 0001 63 0002 7231 00 01 0000001e 01" + S + "05 02 0a 0a 05 4064 01 14 03 02");
+    }
+
+    @Test
+    void writesStalledAndEarlyProgressAfterMapThatOlderVersionsRead() {
+        String prefix = "00 08 00 02 00 00000008 0001 63 0002 7231 00 01";
+        String entry = "01" + S + "05 02 0a 0a 05 4064 01 14 03 02";
+
+        assertRecord(commitWithProgress(Role.STALLED), prefix + "0000001f 00" + entry);
+        assertRecord(commitWithProgress(Role.EARLY), prefix + "00000020 00 00" + entry);
     }
 
     @Test
@@ -111,9 +121,9 @@ final class GroupFormatsTest {
     void rejectsOrRoundTripsMutatedProgress() {
         Random random = new Random(1);
         for (int i = 0; i < 10_000; i++) {
-            byte[] mutated = GroupRecordFormat.toBytes(commitWithProgress());
+            byte[] mutated = GroupRecordFormat.toBytes(commitWithProgress(Role.values()[i % 3]));
             for (int count = random.nextInt(4); count >= 0; count--) {
-                mutated[mutated.length - 1 - random.nextInt(29)] = (byte) random.nextInt();
+                mutated[mutated.length - 1 - random.nextInt(30 + i % 3)] = (byte) random.nextInt();
             }
             GroupRecord parsed;
             try {

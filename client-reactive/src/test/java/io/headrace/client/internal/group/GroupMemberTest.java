@@ -191,7 +191,7 @@ final class GroupMemberTest {
     }
 
     @Test
-    void advancesOnlyToFirstGapAndBoundsPendingEvents() {
+    void advancesOnlyToFirstGap() {
         group = create(Mode.HANDLE, 2, Duration.ofSeconds(30));
         group.handler = event -> new Call(event == 1 ? Call.NEVER : 1, false);
         write(16_000);
@@ -201,7 +201,7 @@ final class GroupMemberTest {
         assertThat(state().segmentsOf(member.id).values())
                 .containsExactly((long) SimulatedStream.EVENT_BYTES, 8_000L * SimulatedStream.EVENT_BYTES);
         assertThat(state().checkpoints().last()).isEqualTo(state().segmentsOf(member.id));
-        assertThat(group.processed.cardinality()).isBetween(12_000, 13_001);
+        assertThat(group.processed.cardinality()).isEqualTo(15_000);
         assertThat(group.maxConcurrency).isEqualTo(SimulatedStream.KEYS);
     }
 

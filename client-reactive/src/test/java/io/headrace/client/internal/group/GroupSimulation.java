@@ -122,6 +122,7 @@ final class GroupSimulation {
         Map<String, Long> offsets = new TreeMap<>(state.unassigned());
         state.assigned().values().forEach(offsets::putAll);
         checkResumable(offsets, "the group's position");
+        checkRepeatsEndWithNewestEvent(state, offsets);
         if (!state.checkpoints().lastPublished()) {
             checkResumable(state.checkpoints().last(), "the last checkpoint");
         }
@@ -143,6 +144,23 @@ final class GroupSimulation {
                                 .isProcessed(event.pointer().offset());
                 if (isSkipped && !processed.get(number(event))) {
                     throw new AssertionError(description + " " + offsets + " skips event " + event.pointer());
+                }
+            }
+        }
+    }
+
+    /** Verifies that a new owner would skip no event of a key after it has repeated an older one. */
+    private void checkRepeatsEndWithNewestEvent(GroupState state, Map<String, Long> offsets) {
+        Set<Integer> repeatedKeys = new HashSet<>();
+        for (SimulatedStream.Segment segment : stream.segments.values()) {
+            long offset = offsets.getOrDefault(segment.name, segment.descendsFrom(offsets.keySet()) ? 0L : -1L);
+            for (Event<ByteBuffer> event : offset < 0 ? List.<Event<ByteBuffer>>of() : segment.events) {
+                int key = stream.keys.get(number(event));
+                long start = event.pointer().offset();
+                if (start >= offset && !state.progressIn(segment.name).isProcessed(start)) {
+                    repeatedKeys.add(key);
+                } else if (repeatedKeys.contains(key)) {
+                    throw new AssertionError("event " + event.pointer() + " is skipped after a repeat of key " + key);
                 }
             }
         }
@@ -176,7 +194,7 @@ final class GroupSimulation {
         private final long clockSkewMillis;
         private final Set<String> ownSessions;
         private final SimulatedServer.Client client;
-        private final SimulatedSource source = new SimulatedSource(stream, random);
+        final SimulatedSource source = new SimulatedSource(stream, random, this::onItemAvailable);
         private final GroupMember member;
         private final EventDispatcher<?> dispatcher;
         private final Runnable emitAll;

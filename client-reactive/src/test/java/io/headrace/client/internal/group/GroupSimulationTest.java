@@ -14,6 +14,7 @@ import io.headrace.client.internal.group.GroupSimulation.Mode;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ final class GroupSimulationTest {
                 .withConcurrency(1 + setup.nextInt(16))
                 .withAckTimeout(Duration.ofSeconds(3))
                 .withMaxPending(1 + setup.nextInt(100), 1 + setup.nextInt(2_000))
-                .withRetry(RetryPolicy.attempts(1 + setup.nextInt(4)))
+                .withRetry(RetryPolicy.attempts(1 + setup.nextInt(setup.nextBoolean() ? 4 : 9)))
                 .withFailurePolicy(FailurePolicy.deadLetter(StreamName.of("sc/dead")));
         Duration checkpoints = Duration.ofSeconds(setup.nextInt(4) + (mode == Mode.CHECKPOINTS ? 1 : 0));
         GroupSimulation simulation =
@@ -101,8 +102,20 @@ final class GroupSimulationTest {
             case 19, 20 -> member.close();
             case 21 -> simulation.server.append(List.of(new GroupRecord.SetUpdating(random.nextBoolean())));
             case 22 -> simulation.server.failOver();
+            case 23 -> visitAsPravegaReader(simulation);
             default -> {}
         }
+    }
+
+    /** Such a reader ignores the stored progress of the segments that it acquires. */
+    private static void visitAsPravegaReader(GroupSimulation simulation) {
+        List<GroupRecord> records = new ArrayList<>(List.of(new GroupRecord.AddReader("pravega")));
+        simulation.server.state().unassigned().keySet().stream()
+                .filter(segment -> simulation.random.nextBoolean())
+                .forEach(segment -> records.add(new GroupRecord.AcquireSegment("pravega", segment)));
+        simulation.server.append(records);
+        simulation.clock.runFor(Duration.ofMillis(simulation.random.nextInt(3_000)));
+        simulation.server.append(List.of(new GroupRecord.RemoveReader("pravega", Map.of())));
     }
 
     /** A dead letter is written at least once, so its event may also succeed after a failover. */

@@ -36,11 +36,15 @@ final class SimulatedSource implements SegmentSource<ByteBuffer> {
         }
     }
 
+    int emittedEvents;
+
     private final SimulatedStream stream;
     private final Random random;
+    private final Runnable onOpened;
     private final Map<String, Cursor> cursors = new LinkedHashMap<>();
 
-    SimulatedSource(SimulatedStream stream, Random random) {
+    SimulatedSource(SimulatedStream stream, Random random, Runnable onOpened) {
+        this.onOpened = onOpened;
         this.stream = stream;
         this.random = random;
     }
@@ -52,6 +56,7 @@ final class SimulatedSource implements SegmentSource<ByteBuffer> {
     @Override
     public void open(String segment, SegmentPosition position, long endOffset, Runnable onFinished) {
         cursors.put(segment, new Cursor(stream.segment(segment), position.offset(), onFinished));
+        onOpened.run();
         detectEnds();
     }
 
@@ -98,6 +103,7 @@ final class SimulatedSource implements SegmentSource<ByteBuffer> {
         Cursor cursor = readable.get(random.nextInt(readable.size()));
         Event<ByteBuffer> event = cursor.segment.events.get((int) (cursor.offset / SimulatedStream.EVENT_BYTES));
         cursor.offset += SimulatedStream.EVENT_BYTES;
+        emittedEvents++;
         emitter.accept(event);
         detectEnds();
     }

@@ -106,9 +106,14 @@ final class SimulatedStream {
         Segment first = current.get(index);
         boolean canSplit = first.high - first.low > 1;
         boolean merges = index + 1 < current.size() && (!canSplit || random.nextBoolean());
-        if (!merges && !canSplit) {
-            return;
+        if (merges || canSplit) {
+            scale(index, merges);
         }
+    }
+
+    /** Splits the open segment with the given index, or merges it with the next one. */
+    void scale(int index, boolean merges) {
+        Segment first = current.get(index);
         List<Segment> replaced = current.subList(index, index + (merges ? 2 : 1));
         List<Segment> sealed = List.copyOf(replaced);
         sealed.forEach(segment -> segment.isSealed = true);
