@@ -23,12 +23,12 @@ public record DeadLetter(EventPointer origin, String group, int attempts, String
     public static final String HEADER_PREFIX = "headrace.dead-letter.";
 
     /**
-     * The header that marks a replayed event. Its text is the event's stream and the group that failed, separated by a
+     * The header of the copies that a replay of version 0.4.0 appended to the origin. It is no longer written. Its text is the event's stream and the group that failed, separated by a
      * space. The stream makes the header ineffective in copies of the event.
      */
     public static final String REPLAY_HEADER = HEADER_PREFIX + "replay";
 
-    /** Returns the group, as {@code scope/name}, for which an event was replayed. Other groups skip the event. */
+    /** Returns the group, as {@code scope/name}, for which version 0.4.0 replayed an event. Other groups skip the event. */
     public static Optional<String> replayedFor(Event<?> event) {
         return event.header(REPLAY_HEADER)
                 .filter(header -> !header.isNull())
@@ -49,6 +49,25 @@ public record DeadLetter(EventPointer origin, String group, int attempts, String
         } catch (IllegalArgumentException | DateTimeException e) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Returns the event that a letter holds, with its original pointer and headers.
+     *
+     * @param group the reader group, as {@code scope/name}
+     * @return empty unless the event is a well-formed dead letter of that group
+     */
+    public static <T> Optional<Event<T>> originalOf(Event<T> letter, String group) {
+        return of(letter)
+                .filter(description -> description.group.equals(group))
+                .map(description -> Event.of(originalRecord(letter), description.origin, letter::position));
+    }
+
+    static <T> StreamRecord<T> originalRecord(Event<T> letter) {
+        return StreamRecord.from(letter)
+                .withHeaders(letter.headers().stream()
+                        .filter(header -> !header.name().startsWith(HEADER_PREFIX))
+                        .toList());
     }
 
     private static String text(Event<?> event, String component) {

@@ -4,41 +4,55 @@ package io.headrace.client;
 import io.headrace.client.admin.DeadLetterStream;
 import io.headrace.client.admin.ReplayOptions;
 import io.headrace.client.internal.LoopResources;
-import io.headrace.client.internal.control.GroupCalls;
+import io.headrace.client.internal.group.Replay;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the letters of one replay. Each write starts after the previous letter has been acknowledged, so a failure
- * leaves no written letter beyond the group's position. Not thread-safe, except for {@link #close}.
+ * Passes the letters of one replay to their groups, or writes them to a target stream. A letter is acknowledged only after
+ * it and all earlier ones have been passed on, so a failure leaves no gap. Not thread-safe, except for {@link #close}.
  */
 final class DeadLetterReplayer {
 
     /** Repeated letters are close together, because a consumer repeats only the work since its last commit. */
     private static final int MAX_REMEMBERED_FAILURES = 10_000;
 
-    /** @param groups the stream's known groups, if a replayed event cannot name the one that it is meant for */
-    private record Target(EventWriter<byte[]> writer, StreamFormat format, List<String> groups) {}
+    /** Each request to a group rewrites its state, so consecutive letters share one. */
+    private static final int MAX_BATCH_LETTERS = 100;
+
+    private static final long BATCH_MILLIS = 20;
+
+    private record Target(EventWriter<byte[]> writer, StreamFormat format) {}
+
+    private record Recipient(StreamName group, StreamName origin) {}
 
     private record Failure(EventPointer origin, String group) {}
 
     private final LoopResources resources;
     private final StreamName source;
     private final ReplayOptions options;
-    private final Map<StreamName, Target> targets = new ConcurrentHashMap<>();
     private final Set<Failure> recentFailures = new LinkedHashSet<>();
     private final AtomicLong replayed = new AtomicLong();
     private final AtomicLong skipped = new AtomicLong();
+
+    /** The letters that wait for the next request to {@link #recipient}. */
+    private final List<Replay> batch = new ArrayList<>();
+
+    private final List<Delivery<?>> unacknowledged = new ArrayList<>();
+    private @Nullable Recipient recipient;
+    private volatile @Nullable Target target;
 
     DeadLetterReplayer(LoopResources resources, StreamName source, ReplayOptions options) {
         this.resources = resources;
@@ -49,33 +63,80 @@ final class DeadLetterReplayer {
     /** Replays the deliveries until they end or the limit is reached. */
     Completable replay(Flowable<Delivery<byte[]>> deliveries, ResolvedLetterStore resolved) {
         return deliveries
+                .buffer(BATCH_MILLIS, TimeUnit.MILLISECONDS, MAX_BATCH_LETTERS)
+                .filter(available -> !available.isEmpty())
+                .onBackpressureBuffer() // bounded by the reader's limit on pending events
                 .concatMapSingle(
-                        delivery -> resolved.contains(delivery.event().pointer())
-                                .flatMapCompletable(
-                                        isResolved -> isResolved ? Completable.complete() : replay(delivery.event()))
-                                .toSingle(delivery::ack),
+                        available -> Flowable.fromIterable(available)
+                                .concatMapCompletable(delivery -> replay(delivery, resolved), 1)
+                                .onErrorResumeNext(cause -> flush().andThen(Completable.error(cause)))
+                                .andThen(flush())
+                                .toSingle(this::isAtLimit),
                         1)
-                .takeWhile(isAccepted -> !isAtLimit())
+                .takeWhile(isAtLimit -> !isAtLimit)
                 .ignoreElements();
     }
 
+    private Completable replay(Delivery<byte[]> delivery, ResolvedLetterStore resolved) {
+        return isAtLimit()
+                ? Completable.complete()
+                : resolved.contains(delivery.event().pointer())
+                        .flatMapCompletable(isResolved -> isResolved ? Completable.complete() : add(delivery.event()))
+                        .andThen(Completable.defer(() -> {
+                            unacknowledged.add(delivery);
+                            return batch.isEmpty() ? flush() : Completable.complete();
+                        }));
+    }
+
     Completable replay(Event<byte[]> event) {
-        Optional<StreamName> target =
-                DeadLetter.of(event).flatMap(letter -> options.target().or(() -> origin(letter)));
-        if (target.isPresent()) {
-            DeadLetter letter = DeadLetter.of(event).orElseThrow();
-            return isRepeated(letter)
+        return add(event).andThen(flush());
+    }
+
+    private Completable add(Event<byte[]> event) {
+        DeadLetter letter = DeadLetter.of(event).orElse(null);
+        Recipient next = letter == null ? null : recipientOf(letter).orElse(null);
+        if (letter == null || (next == null && options.target().isEmpty())) {
+            return options.skipInvalid()
                     ? Completable.fromRunnable(skipped::incrementAndGet)
-                    : options.authorizer().apply(target.get()).andThen(write(event, letter, target.get()));
+                    : flush().andThen(Completable.error(() -> new ProcessingException(
+                            event.pointer(),
+                            "is not a dead letter, because its " + DeadLetter.HEADER_PREFIX
+                                    + "* headers are missing or invalid; " + progress()
+                                    + "; replay again with the option to skip invalid events",
+                            null)));
         }
-        if (options.skipInvalid()) {
+        if (isRepeated(letter)) {
             return Completable.fromRunnable(skipped::incrementAndGet);
         }
-        return Completable.error(new ProcessingException(
-                event.pointer(),
-                "is not a dead letter, because its " + DeadLetter.HEADER_PREFIX + "* headers are missing or invalid; "
-                        + progress() + "; replay again with the option to skip invalid events",
-                null));
+        if (next == null || options.target().isPresent()) {
+            return write(event, options.target().orElseThrow());
+        }
+        return (next.equals(recipient) ? Completable.complete() : flush()).doOnComplete(() -> {
+            recipient = next;
+            batch.add(Replay.of(event, next.origin));
+        });
+    }
+
+    /** Passes the batch to its group, and acknowledges the letters up to its end. */
+    private Completable flush() {
+        return Completable.defer(() -> {
+            List<Replay> replays = List.copyOf(batch);
+            List<Delivery<?>> deliveries = List.copyOf(unacknowledged);
+            batch.clear();
+            unacknowledged.clear();
+            return (replays.isEmpty() ? Completable.complete() : send(Objects.requireNonNull(recipient).group, replays))
+                    .doOnComplete(() -> deliveries.forEach(Delivery::ack));
+        });
+    }
+
+    private Completable send(StreamName group, List<Replay> replays) {
+        Completable request = new ReaderGroups(() -> resources, group.scope())
+                .withControl(group.name(), admin -> admin.replay(replays).map(true))
+                .doOnSuccess(stored -> replayed.addAndGet(replays.size()))
+                .ignoreElement();
+        return options.authorizer()
+                .apply(new StreamName(group.scope(), Names.readerGroupStream(group.name())))
+                .andThen(explainFailure(request, replays.get(0).letter(), "reader group " + group));
     }
 
     private boolean isRepeated(DeadLetter letter) {
@@ -85,35 +146,42 @@ final class DeadLetterReplayer {
         return !recentFailures.add(new Failure(letter.origin(), letter.group()));
     }
 
-    /** The header is untrusted, so it must not direct a write to an internal stream. */
-    private Optional<StreamName> origin(DeadLetter letter) {
+    /** The headers are untrusted, so they must not name internal streams. */
+    private Optional<Recipient> recipientOf(DeadLetter letter) {
+        String[] group = letter.group().split("/", -1);
         return SegmentName.parse(letter.origin().segment())
                 .filter(segment -> Names.isUserName(segment.scope()) && Names.isUserName(segment.stream()))
-                .map(segment -> new StreamName(segment.scope(), segment.stream()))
-                .filter(stream -> !stream.equals(source));
+                .filter(segment -> group.length == 2 && Names.isUserName(group[0]) && Names.isUserName(group[1]))
+                .map(segment -> new Recipient(
+                        new StreamName(group[0], group[1]), new StreamName(segment.scope(), segment.stream())))
+                .filter(found -> !found.origin.equals(source));
     }
 
-    private Completable write(Event<byte[]> event, DeadLetter letter, StreamName stream) {
-        return Single.defer(() -> target(stream))
-                .flatMap(target -> target.writer.write(address(restore(event, target.format), letter, stream, target)))
+    private Completable write(Event<byte[]> event, StreamName stream) {
+        Completable write = Single.defer(() -> target(stream))
+                .flatMap(opened -> opened.writer.write(restore(event, opened.format)))
                 .doOnSuccess(written -> replayed.incrementAndGet())
-                .ignoreElement()
-                .onErrorResumeNext(cause -> Completable.error(
-                        cause instanceof UnavailableException
-                                ? cause
-                                : new ProcessingException(
-                                        event.pointer(),
-                                        "could not be replayed to " + stream + ": " + cause.getMessage() + "; "
-                                                + progress() + "; fix the cause, or replay to another stream",
-                                        cause)));
+                .ignoreElement();
+        return options.authorizer().apply(stream).andThen(explainFailure(write, event.pointer(), stream.toString()));
+    }
+
+    private Completable explainFailure(Completable operation, EventPointer letter, String destination) {
+        return operation.onErrorResumeNext(cause -> Completable.error(
+                cause instanceof UnavailableException
+                        ? cause
+                        : new ProcessingException(
+                                letter,
+                                "could not be replayed to " + destination + ": " + cause.getMessage() + "; "
+                                        + progress() + "; fix the cause, discard the letter, or replay to a stream",
+                                cause)));
     }
 
     private String progress() {
-        return "the replay stopped there after writing " + replayed.get();
+        return "the replay stopped there after " + replayed.get() + (replayed.get() == 1 ? " letter" : " letters");
     }
 
     private Single<Target> target(StreamName stream) {
-        Target known = targets.get(stream);
+        Target known = target;
         if (known != null) {
             return Single.just(known);
         }
@@ -122,41 +190,14 @@ final class DeadLetterReplayer {
                 WriterOptions.defaults().withMaxBytesInFlight(Integer.MAX_VALUE).withCreator(StreamCreator.NEVER);
         return new Administration(resources)
                 .configuration(stream)
-                .flatMap(settings -> exposedGroups(stream, settings.format())
-                        .map(groups -> new Target(
-                                new EventWriter<>(resources, stream, Serializers.bytes(), writing),
-                                settings.format(),
-                                groups)))
-                .doOnSuccess(target -> targets.put(stream, target));
-    }
-
-    private Single<List<String>> exposedGroups(StreamName stream, StreamFormat format) {
-        return format == StreamFormat.RECORDS || options.target().isPresent()
-                ? Single.just(List.of())
-                : resources.loop().single(() -> new GroupCalls(resources.controller()).subscribers(stream));
-    }
-
-    /** Restricts a record that returns to its origin to the group that failed. */
-    private StreamRecord<byte[]> address(
-            StreamRecord<byte[]> record, DeadLetter letter, StreamName stream, Target target) {
-        for (String group : target.groups) {
-            if (!group.equals(letter.group())) {
-                throw new ConflictException("reader group " + group
-                        + " would also receive it, because the format values"
-                        + " cannot restrict an event to one group; to accept that, name " + stream + " as the target");
-            }
-        }
-        return target.format == StreamFormat.RECORDS && options.target().isEmpty()
-                ? record.withHeader(Header.of(DeadLetter.REPLAY_HEADER, stream + " " + letter.group()))
-                : record;
+                .map(settings -> new Target(
+                        new EventWriter<>(resources, stream, Serializers.bytes(), writing), settings.format()))
+                .doOnSuccess(opened -> target = opened);
     }
 
     private static StreamRecord<byte[]> restore(Event<byte[]> letter, StreamFormat format) {
         if (format == StreamFormat.RECORDS) {
-            return StreamRecord.from(letter)
-                    .withHeaders(letter.headers().stream()
-                            .filter(header -> !header.name().startsWith(DeadLetter.HEADER_PREFIX))
-                            .toList());
+            return DeadLetter.originalRecord(letter);
         }
         StreamRecord<byte[]> record = letter.isTombstone() ? StreamRecord.tombstone() : StreamRecord.of(letter.value());
         return letter.keyBytes()
@@ -169,17 +210,18 @@ final class DeadLetterReplayer {
     }
 
     boolean isAtLimit() {
-        return replayed.get() + skipped.get() >= options.limit();
+        return replayed.get() + batch.size() + skipped.get() >= options.limit();
     }
 
     DeadLetterStream.ReplayResult result() {
         return new DeadLetterStream.ReplayResult(replayed.get(), skipped.get(), !isAtLimit());
     }
 
-    /** Releases the writers. Each failed write has already been reported. */
+    /** Releases the writer. Each failed write has already been reported. */
     void close() {
-        for (Target target : targets.values()) {
-            var unused = target.writer.close().onErrorComplete().subscribe();
+        Target opened = target;
+        if (opened != null) {
+            var unused = opened.writer.close().onErrorComplete().subscribe();
         }
     }
 }

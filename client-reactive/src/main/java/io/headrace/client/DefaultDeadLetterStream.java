@@ -9,9 +9,11 @@ import io.headrace.client.admin.ReplayOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupState;
 import io.headrace.client.internal.group.ReaderGroupAdmin;
+import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -21,6 +23,9 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
 
     /** Leaves room for the suffix of the group name. */
     private static final int MAX_NAME_PREFIX = 200;
+
+    /** The replay must pass on this many letters within the acknowledgement timeout. */
+    private static final int MAX_PENDING_LETTERS = 100;
 
     private final LoopResources resources;
     private final StreamName stream;
@@ -41,6 +46,27 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
 
     @Override
     public Flowable<Event<byte[]>> pending(ReaderOptions options) {
+        return pending(options, Optional::of);
+    }
+
+    @Override
+    public Flowable<Event<byte[]>> pendingAfter(EventPointer letter, ReaderOptions options) {
+        long segment = SegmentName.parse(letter.segment())
+                .filter(name -> name.scopedStream().equals(stream.toString()))
+                .orElseThrow(() -> new IllegalArgumentException("event " + letter + " is not in stream " + stream))
+                .id();
+        return pending(options, range -> {
+            long from = range.segmentId() == segment ? letter.offset() + letter.length() : 0;
+            return range.segmentId() < segment || from >= range.toOffset()
+                    ? Optional.empty()
+                    : Optional.of(new SegmentRange(
+                            stream, range.segmentId(), Math.max(from, range.fromOffset()), range.toOffset()));
+        });
+    }
+
+    /** @param selection returns the part of a range to read */
+    private Flowable<Event<byte[]>> pending(
+            ReaderOptions options, Function<SegmentRange, Optional<SegmentRange>> selection) {
         EventReader<byte[]> reader = new EventReader<>(
                 () -> resources,
                 stream,
@@ -53,12 +79,15 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
                 .onErrorComplete(cause -> cause instanceof NotFoundException)
                 .isEmpty()
                 .flatMapPublisher(isNew -> isNew
-                        ? read(reader, reader.ranges())
-                        : unresolved(group, read(reader, pendingRanges(group, reader)))));
+                        ? read(reader, reader.ranges().mapOptional(selection::apply))
+                        : unresolved(
+                                group, read(reader, pendingRanges(group, reader).mapOptional(selection::apply)))));
     }
 
     private static Flowable<Event<byte[]>> read(EventReader<byte[]> reader, Flowable<SegmentRange> ranges) {
-        return ranges.filter(range -> range.length() > 0).concatMap(reader::events, 1);
+        return ranges.filter(range -> range.length() > 0)
+                .sorted(Comparator.comparingLong(SegmentRange::segmentId).thenComparingLong(SegmentRange::fromOffset))
+                .concatMap(reader::events, 1);
     }
 
     private Flowable<Event<byte[]>> unresolved(ReaderGroup group, Flowable<Event<byte[]>> letters) {
@@ -127,7 +156,10 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
         GroupReader<byte[]> reader = group.reader("replay-" + UUID.randomUUID(), Serializers.bytes())
                 .with(ReaderOptions.defaults().withSkipTruncated(true))
                 // The replayer is sequential, and must leave no gaps.
-                .with(ConsumerOptions.defaults().withKeyOrder(false));
+                .with(ConsumerOptions.defaults()
+                        .withKeyOrder(false)
+                        .withMaxPending(
+                                MAX_PENDING_LETTERS, ConsumerOptions.defaults().maxPendingBytes()));
         Completable replayRange = replayer.replay(reader.deliveries(), new ResolvedLetterStore(resources, group));
         return endCut(group).flatMapCompletable(end -> administration
                 .tail(stream)

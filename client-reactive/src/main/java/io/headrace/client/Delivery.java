@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import java.util.Optional;
+
 /**
  * One attempt to deliver an event to a member of a reader group; see {@link GroupReader#deliveries}. The subscriber
  * must call one of {@link #ack}, {@link #nack} and {@link #release} within {@link ConsumerOptions#ackTimeout}.
@@ -18,6 +20,14 @@ public interface Delivery<T> {
 
     /** Returns the attempt number, starting at 1. It includes the failures that previous members have stored. */
     int attempt();
+
+    /**
+     * Returns the address of the dead letter that this delivery replays, or empty if the event was read from its stream. If
+     * the letter exceeds {@link ReaderOptions#maxValueBytes}, the event also has this address; see {@link DeadLetter#originalOf}.
+     */
+    default Optional<EventPointer> deadLetter() {
+        return Optional.empty();
+    }
 
     /**
      * Marks the event as processed. The acknowledgement is stored within {@link ConsumerOptions#commitInterval}.

@@ -27,7 +27,7 @@ public interface DeadLetterStream {
     /**
      * The outcome of a replay.
      *
-     * @param replayed the number of letters written
+     * @param replayed the number of letters passed to their groups or written to the target
      * @param skipped the number of repeated letters and other events passed over; see {@link ReplayOptions#skipInvalid}
      * @param isComplete false if the replay stopped at {@link ReplayOptions#limit}, so that more may be pending
      */
@@ -43,15 +43,25 @@ public interface DeadLetterStream {
     Flowable<Event<byte[]>> pending(ReaderOptions options);
 
     /**
-     * Writes the pending letters back to their origin streams, one at a time and in key order, up to this stream's tail at
-     * the time of subscription. A letter keeps its value and key. If the target stores records, it also keeps its timestamp
-     * and original headers, and {@linkplain DeadLetter#replayedFor only its group receives it}. Letters with the same origin and
-     * group are merged. Each letter is written once, unless a crash, an outage or a cancellation interrupts the replay,
-     * which may repeat the letters of the last second.
+     * Like {@link #pending(ReaderOptions)}, but continues a listing after one of its events. Letters that have been added
+     * since then to earlier segments are omitted.
      *
-     * <p>Fails with {@link ProcessingException} at an event that is not a dead letter or cannot be written, and with
+     * @throws IllegalArgumentException if the pointer belongs to another stream
+     */
+    Flowable<Event<byte[]>> pendingAfter(EventPointer letter, ReaderOptions options);
+
+    /**
+     * Passes each pending letter to the reader group that failed, up to this stream's tail at the time of subscription. The
+     * origin stream does not change. The member that owns the event's key reads the letter from this stream, and receives
+     * the event with its original pointer and metadata. No member needs to be running, but a group holds at most 1,000
+     * letters that it has not processed. With a {@linkplain ReplayOptions#target target}, the events are written there instead.
+     *
+     * <p>Letters with the same origin and group are merged. Each letter is replayed once, unless a crash, an outage or a
+     * cancellation interrupts the replay, which may repeat the letters of the last second.
+     *
+     * <p>Fails with {@link ProcessingException} at an event that is not a dead letter or cannot be passed on, and with
      * {@link ConflictException} or {@link ClosedException} if another replay interferes. The next replay continues at
-     * the first event that was not written.
+     * that event.
      */
     Single<ReplayResult> replay(ReplayOptions options);
 

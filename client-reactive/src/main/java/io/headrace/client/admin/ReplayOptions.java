@@ -33,7 +33,7 @@ public final class ReplayOptions {
         this.authorizer = authorizer;
     }
 
-    /** Returns the stream to write to, or empty for each letter's origin. */
+    /** Returns the stream to write to, or empty to pass each letter to its reader group. */
     public Optional<StreamName> target() {
         return target;
     }
@@ -52,15 +52,15 @@ public final class ReplayOptions {
     }
 
     /**
-     * Returns the check that is called on an event loop before each write, with the stream to be written. An error
-     * ends the replay before that letter. Anyone who can write to the dead-letter stream can choose a letter's origin,
-     * so use this when the client has more permissions than they do.
+     * Returns the check that is called before each write, with the target or with the state stream of a letter's reader group,
+     * {@code _RG} followed by the group's name. An error ends the replay before that letter. Anyone who can write to the
+     * dead-letter stream can choose a letter's group, so use this when the client has more permissions than they do.
      */
     public Function<StreamName, Completable> authorizer() {
         return authorizer;
     }
 
-    /** Returns options that replay all pending letters to their origins, and fail at any other event. */
+    /** Returns options that replay all pending letters to their groups, and fail at any other event. */
     public static ReplayOptions defaults() {
         return new ReplayOptions(Optional.empty(), Long.MAX_VALUE, false, stream -> Completable.complete());
     }

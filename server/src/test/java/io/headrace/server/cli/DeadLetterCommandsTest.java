@@ -34,6 +34,7 @@ final class DeadLetterCommandsTest extends CommandTest {
         ok("scope create " + scope);
         ok("stream create " + orders + " --format records");
         ok("stream create " + failed + " --format records --segments 2");
+        ok("reader-group create " + scope + "/g " + orders);
         client = HeadraceClient.connect(server.controller());
     }
 
@@ -83,12 +84,15 @@ final class DeadLetterCommandsTest extends CommandTest {
         assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 3 events");
         assertThat(pending()).isZero();
         assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 0 events");
-        assertThat(read(orders))
+        assertThat(read(orders)).isEmpty();
+        assertThat(consume("g"))
                 .allSatisfy(event -> {
                     assertThat(event.key()).contains("k");
                     assertThat(event.timestamp()).contains(TIME);
-                    assertThat(event.headers())
-                            .containsExactly(TRACE, Header.of(DeadLetter.REPLAY_HEADER, orders + " " + scope + "/g"));
+                    assertThat(event.headers()).containsExactly(TRACE);
+                    assertThat(event.pointer())
+                            .isEqualTo(new EventPointer(
+                                    orders + "/0.#epoch.0", event.value().charAt(0), 9));
                 })
                 .extracting(Event::value)
                 .containsExactly("1", "2", "3", "4");
@@ -104,16 +108,16 @@ final class DeadLetterCommandsTest extends CommandTest {
                 .blockingAwait();
         writeLetters("_system/audit", "forged");
         writeLetters(scope + "/gone", "2");
-        assertThat(fails("dead-letter replay " + failed)).contains("is not a dead letter", "after writing 1");
+        assertThat(fails("dead-letter replay " + failed)).contains("is not a dead letter", "after 1 letter");
         assertThat(pending()).isEqualTo(3);
         assertThat(fails("dead-letter replay --skip-invalid " + failed))
-                .contains("could not be replayed to " + scope + "/gone");
+                .contains("could not be replayed to reader group " + scope + "/g", "does not read " + scope + "/gone");
         assertThat(fails("dead-letter replay --to " + scope + "/typo " + failed))
                 .contains(scope + "/typo");
         assertThat(run("dead-letter replay --to " + failed + " " + failed).err())
                 .contains("into their own stream");
         ok("dead-letter replay --to " + plain + " " + failed);
-        assertThat(read(orders)).extracting(Event::value).containsExactly("1");
+        assertThat(consume("g")).extracting(Event::value).containsExactly("1");
         assertThat(read(plain)).extracting(Event::value).containsExactly("2");
     }
 
@@ -128,45 +132,62 @@ final class DeadLetterCommandsTest extends CommandTest {
         assertThat(pending()).isEqualTo(1);
         ok("dead-letter replay " + failed);
         assertThat(pending()).isZero();
+        assertThat(consume("g", 1)).extracting(Event::value).containsExactly("1");
         ok("stream delete " + failed);
         ok("stream create " + failed + " --format records");
         writeLetters(orders, "2");
         ok("dead-letter replay " + failed);
-        assertThat(read(orders)).extracting(Event::value).containsExactly("1", "2");
+        assertThat(consume("g")).extracting(Event::value).containsExactly("2");
     }
 
     @Test
     void replaysRepeatedLetterOnceAndOnlyToItsGroup() {
         writeLetters(orders, "1", "2", "1");
         assertThat(ok("dead-letter replay " + failed).out()).contains("replayed 2 events", "skipped 1");
-        ok("stream seal " + orders);
-
-        assertThat(consume("g")).containsExactly("1", "2");
+        ok("reader-group create " + scope + "/healthy " + orders);
         assertThat(consume("healthy")).isEmpty();
+        assertThat(consume("g")).extracting(Event::value).containsExactly("1", "2");
     }
 
-    private List<String> consume(String group) {
-        ok("reader-group create " + scope + "/" + group + " " + orders);
+    @Test
+    void skipsCopyThatOlderVersionReplayedForAnotherGroup() {
+        ok("reader-group create " + scope + "/healthy " + orders);
+        client.writer(StreamName.of(orders), Serializers.utf8())
+                .write(StreamRecord.of("1")
+                        .withHeader(Header.of(DeadLetter.REPLAY_HEADER, orders + " " + scope + "/g")))
+                .blockingGet();
+
+        assertThat(consume("healthy")).isEmpty();
+        assertThat(consume("g")).hasSize(1);
+    }
+
+    @Test
+    void continuesIfReplayedLetterHasBeenDeleted() {
+        writeLetters(orders, "1");
+        ok("dead-letter replay " + failed);
+        ok("stream truncate " + failed + " --before latest");
+        writeLetters(orders, "2");
+        ok("dead-letter replay " + failed);
+
+        assertThat(consume("g")).extracting(Event::value).containsExactly("2");
+    }
+
+    /** Seals the origin, and returns all events that the group receives. */
+    private List<Event<String>> consume(String group) {
+        ok("stream seal " + orders);
+        return consume(group, Integer.MAX_VALUE);
+    }
+
+    private List<Event<String>> consume(String group, int count) {
         return client.readerGroups(scope)
                 .group(group)
                 .reader("r", Serializers.utf8())
                 .deliveries()
                 .doOnNext(Delivery::ack)
-                .map(Delivery::value)
+                .map(Delivery::event)
+                .take(count)
                 .toList()
                 .blockingGet();
-    }
-
-    @Test
-    void rejectsReplayThatOtherGroupsCannotSkip() {
-        String plain = createStream("plain", 1);
-        ok("reader-group create " + scope + "/healthy " + plain);
-        writeLetters(plain, "1");
-
-        assertThat(fails("dead-letter replay " + failed)).contains("/healthy would also receive it");
-        ok("dead-letter replay --to " + plain + " " + failed);
-
-        assertThat(read(plain)).hasSize(1);
     }
 
     @Test
@@ -181,6 +202,6 @@ final class DeadLetterCommandsTest extends CommandTest {
                 .contains("not a pending dead letter");
         assertThat(pending()).isOne();
         ok("dead-letter replay " + failed);
-        assertThat(read(orders)).extracting(Event::value).containsExactly("3", "1");
+        assertThat(consume("g")).extracting(Event::value).containsExactly("1", "3");
     }
 }

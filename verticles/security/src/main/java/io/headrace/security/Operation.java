@@ -68,7 +68,7 @@ public enum Operation {
     REPLAY_DEAD_LETTERS(
             Target.STREAM,
             AccessRule.UPDATE,
-            "Replay dead letters, which also writes to their target streams",
+            "Replay dead letters, which also changes their groups or writes to a target",
             "replayDeadLetters"),
     LIST_SUBSCRIBERS(Target.STREAM, AccessRule.UPDATE, "List subscribers"),
     DESCRIBE_GROUP(Target.GROUP, AccessRule.READ, "Read the configuration of a reader group"),

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,11 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
 
     private Owner owner() {
         return Objects.requireNonNull(owner);
+    }
+
+    @Override
+    public Optional<ReplayTracker> replays() {
+        return Optional.empty();
     }
 
     @Override

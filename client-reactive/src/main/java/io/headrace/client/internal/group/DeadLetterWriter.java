@@ -7,8 +7,8 @@ import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
 import io.headrace.client.Header;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.ReaderOptions;
 import io.headrace.client.RejectedException;
-import io.headrace.client.SegmentRange;
 import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
@@ -16,7 +16,6 @@ import io.headrace.client.StreamRecord;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.write.RecordEncoder;
-import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
@@ -124,13 +123,9 @@ final class DeadLetterWriter implements FailureResolver.DeadLetterSink {
         if (event.hasValue() || event.isTombstone()) {
             return Single.just(event);
         }
-        SegmentName segment = SegmentName.parse(event.pointer().segment()).orElseThrow();
-        long offset = event.pointer().offset();
-        StreamName stream = new StreamName(segment.scope(), segment.stream());
-        return streams.reader(stream, GroupConsumer.RAW)
-                .events(new SegmentRange(
-                        stream, segment.id(), offset, offset + event.pointer().length()))
-                .firstOrError();
+        // Such an event has the pointer of its letter if it was replayed.
+        return streams.fetch(event.pointer(), ReaderOptions.defaults())
+                .map(fetched -> DeadLetter.originalOf(fetched, group.toString()).orElse(fetched));
     }
 
     private static String describe(Throwable error) {

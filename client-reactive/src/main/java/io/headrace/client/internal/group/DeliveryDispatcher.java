@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -40,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * events in its segment have been acknowledged and, if there is an {@link OutputCommitter}, committed. Checkpoints are
  * passed immediately at that position, so a slow member never blocks the others. Confined to the event loop.
  */
-final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>, FailureResolver.Listener {
+final class DeliveryDispatcher<T>
+        implements EventDispatcher<PendingDelivery<T>>, FailureResolver.Listener, ReplayTracker.Dispatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryDispatcher.class);
 
@@ -90,6 +92,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     private final ConsumerOptions options;
     private final ConsumerState consumer;
     private final FailureResolver failures;
+    private final ReplayTracker replays;
     private final CrashGuard crashes;
     private final DeliveryTimer timeouts;
     private final @Nullable OutputCommitter committer;
@@ -121,6 +124,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
             ConsumerOptions options,
             ConsumerState consumer,
             FailureResolver.DeadLetterSink deadLetters,
+            ReplaySource replaySource,
             @Nullable OutputCommitter committer) {
         this.environment = environment;
         this.source = source;
@@ -128,6 +132,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         this.options = options;
         this.consumer = consumer;
         this.failures = new FailureResolver(options, deadLetters, this);
+        this.replays = new ReplayTracker(replaySource, this);
         this.crashes = new CrashGuard(environment, consumer.hasHandler);
         this.timeouts = new DeliveryTimer(environment, options, consumer.hasHandler, this::deliveries);
         this.committer = committer;
@@ -137,6 +142,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
     public void start(Owner member, GroupState state) {
         owner = member;
         timeouts.start(member);
+        replays.start(member);
         if (committer != null) {
             committer.start(member, state.config().id(), this::nextBatch);
         }
@@ -148,6 +154,37 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     private Segment segment(String name) {
         return Objects.requireNonNull(segments.get(name));
+    }
+
+    @Override
+    public Optional<ReplayTracker> replays() {
+        return Optional.of(replays);
+    }
+
+    @Override
+    public Collection<String> openSegments() {
+        return segments.keySet();
+    }
+
+    @Override
+    public boolean acceptsReplay(String name) {
+        Phase phase = segment(name).phase;
+        return (phase == Phase.READING || phase == Phase.FINISHED) && !isStopped && !isFull();
+    }
+
+    @Override
+    public Entry addReplay(String name, Replay replay, Event<ByteBuffer> event) {
+        DeliveryWindow window = segment(name).window;
+        long before = window.bytes();
+        Entry entry = window.addReplay(replay, event);
+        pendingBytes += window.bytes() - before;
+        environment.execute(owner()::wakeSubscriber);
+        return entry;
+    }
+
+    @Override
+    public int failuresOf(Entry entry) {
+        return crashes.failuresOf(entry);
     }
 
     /** Counting crashes helps only if the failure policy can pass over an event. */
@@ -228,6 +265,7 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         segments.remove(name);
         source.close(name);
         crashes.onClosed(name);
+        replays.onSegmentClosed(name);
         segments.values().forEach(this::updateFlowControl);
         owner().wakeSubscriber();
     }
@@ -450,6 +488,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         long before = entry.window.bytes();
         entry.window.onProcessed(entry, output, outputBytes);
         pendingBytes += entry.window.bytes() - before;
+        if (entry.replay != null && committer == null) {
+            replays.onFinished(entry.replay);
+        }
         // After a synchronous acknowledgement, emitNext updates the flow control and the subscriber's turn continues.
         if (committer != null || emitting == null || emitting.window != entry.window) {
             onWindowChanged(segment(entry.window.segment));
@@ -460,6 +501,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         long before = entry.window.bytes();
         entry.window.remove(entry);
         pendingBytes += entry.window.bytes() - before;
+        if (entry.replay != null) {
+            replays.onFinished(entry.replay);
+        }
     }
 
     /** A batch that never started can be delivered as a batch again. */
@@ -577,14 +621,22 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
         }
         List<StreamRecord<ByteBuffer>> output = new ArrayList<>();
         Map<String, Long> offsets = new HashMap<>();
+        List<Replay> replayed = new ArrayList<>();
         for (Entry entry : entries) {
             EventPointer pointer = entry.event.pointer();
-            offsets.put(pointer.segment(), pointer.offset() + pointer.length());
+            if (entry.replay == null) {
+                offsets.put(pointer.segment(), pointer.offset() + pointer.length());
+            } else {
+                replayed.add(entry.replay);
+            }
             output.addAll(entry.output);
         }
-        return new OutputCommitter.Batch(output, offsets, () -> {
+        return new OutputCommitter.Batch(output, offsets, replayed, () -> {
             entries.forEach(this::onCommitted);
-            offsets.keySet().forEach(name -> onWindowChanged(segment(name)));
+            entries.stream()
+                    .map(entry -> segment(entry.window.segment))
+                    .distinct()
+                    .forEach(this::onWindowChanged);
         });
     }
 
@@ -594,10 +646,9 @@ final class DeliveryDispatcher<T> implements EventDispatcher<PendingDelivery<T>>
 
     @Override
     public void extendTimeout(EventPointer event) {
-        Segment segment = segments.get(event.segment());
-        if (segment != null) {
-            segment.window.deliveryOf(event).ifPresent(PendingDelivery::extendTimeout);
-        }
+        // A replayed event is in the window of another segment than its pointer names.
+        segments.values()
+                .forEach(segment -> segment.window.deliveryOf(event).ifPresent(PendingDelivery::extendTimeout));
     }
 
     @Override

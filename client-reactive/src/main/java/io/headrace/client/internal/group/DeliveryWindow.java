@@ -49,6 +49,10 @@ final class DeliveryWindow {
     static final class Entry {
         final DeliveryWindow window;
         final Event<ByteBuffer> event;
+
+        /** Null unless the event is a replayed dead letter, which has no offset in this window's segment. */
+        final @Nullable Replay replay;
+
         final long sequence;
         private final Object key;
 
@@ -74,12 +78,14 @@ final class DeliveryWindow {
         private boolean hasUnprocessedPredecessor;
         private long bytes;
 
-        private Entry(DeliveryWindow window, Event<ByteBuffer> event, Object key) {
+        private Entry(DeliveryWindow window, Event<ByteBuffer> event, @Nullable Replay replay) {
+            this.replay = replay;
             this.window = window;
             this.event = event;
             this.sequence = window.ready.nextSequence();
-            this.key = key;
-            this.bytes = event.hasValue() ? event.pointer().length() : 0;
+            this.key =
+                    window.isOrdered ? event.keyBytes().map(Object.class::cast).orElse(NO_KEY) : NO_KEY;
+            this.bytes = event.hasValue() ? (replay == null ? event.pointer() : replay.letter()).length() : 0;
         }
     }
 
@@ -106,7 +112,7 @@ final class DeliveryWindow {
     /** Entries that wait at a boundary between events with and without keys. */
     private final Deque<Entry> held = new ArrayDeque<>();
 
-    /** The open windows of all earlier segments with the same keys. They receive no further events. */
+    /** The open windows of all earlier segments with the same keys. They have been read to their ends. */
     private final Set<DeliveryWindow> ancestors = new LinkedHashSet<>();
 
     private final List<DeliveryWindow> descendants = new ArrayList<>();
@@ -117,7 +123,7 @@ final class DeliveryWindow {
     /** All events before this offset have been added or were processed earlier. */
     private long endOffset;
 
-    private long lastProcessedOffset = -1;
+    private long lastProcessedSequence = -1;
     private long bytes;
     private int size;
     private int unfinished;
@@ -166,8 +172,7 @@ final class DeliveryWindow {
         if (isProcessed && !hasOutput) {
             return;
         }
-        Object key = isOrdered ? event.keyBytes().map(Object.class::cast).orElse(NO_KEY) : NO_KEY;
-        Entry entry = new Entry(this, event, key);
+        Entry entry = new Entry(this, event, null);
         link(entry);
         if (isProcessed) {
             entry.state = State.PROCESSED;
@@ -176,6 +181,18 @@ final class DeliveryWindow {
         if (!inherited.isEmpty()) {
             entry.failures = inherited.failures().getOrDefault(offset, 0);
         }
+        enqueue(entry);
+    }
+
+    /** Adds a replayed event behind those that have been read. */
+    Entry addReplay(Replay replay, Event<ByteBuffer> event) {
+        Entry entry = new Entry(this, event, replay);
+        link(entry);
+        enqueue(entry);
+        return entry;
+    }
+
+    private void enqueue(Entry entry) {
         unfinished++;
         if (!isOrdered) {
             ready.add(entry);
@@ -258,8 +275,7 @@ final class DeliveryWindow {
         entry.output = output;
         entry.bytes += outputBytes;
         bytes += outputBytes;
-        lastProcessedOffset =
-                Math.max(lastProcessedOffset, entry.event.pointer().offset());
+        lastProcessedSequence = Math.max(lastProcessedSequence, entry.sequence);
         if (!hasOutput) {
             remove(entry);
         }
@@ -308,7 +324,7 @@ final class DeliveryWindow {
     /** Abandons the entries after the last one that has been attempted, so that no event is processed twice. */
     void abandonUnstarted() {
         for (Entry entry = last;
-                entry != null && !entry.wasDelivered && entry.event.pointer().offset() > lastProcessedOffset;
+                entry != null && !entry.wasDelivered && entry.sequence > lastProcessedSequence;
                 entry = entry.previous) {
             abandon(entry);
         }
@@ -346,9 +362,10 @@ final class DeliveryWindow {
 
     /** Returns the offset of the first entry, or empty if the position has reached the last event read. */
     OptionalLong firstOffset() {
-        return first == null
-                ? OptionalLong.empty()
-                : OptionalLong.of(first.event.pointer().offset());
+        return entries()
+                .filter(entry -> entry.replay == null)
+                .mapToLong(entry -> entry.event.pointer().offset())
+                .findFirst();
     }
 
     /** Returns whether every entry has been processed or abandoned. */
@@ -365,6 +382,9 @@ final class DeliveryWindow {
         SegmentProgress.Builder progress = new SegmentProgress.Builder(maxEntries);
         long gapEnd = from;
         for (Entry entry = first; entry != null; entry = entry.next) {
+            if (entry.replay != null) {
+                continue;
+            }
             EventPointer pointer = entry.event.pointer();
             if (!hasOutput) {
                 progress.addProcessed(gapEnd, pointer.offset());

@@ -6,6 +6,7 @@ import io.headrace.client.Position.SegmentPosition;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,8 @@ interface EventDispatcher<I> {
         /** Signals that a segment has drained or a checkpoint has been passed. */
         void wakeMember();
 
-        /** Stores offsets as a commit decision. Fails if the member has been removed; see {@link OutputCommitter}. */
-        Future<Void> commit(Map<String, Long> offsets);
+        /** Stores offsets and finished replays as a commit decision. Fails if the member has been removed; see {@link OutputCommitter}. */
+        Future<Void> commit(Map<String, Long> offsets, Collection<Replay> replays);
 
         /** Stores the progress now, instead of at the next commit interval. */
         Future<Void> storeProgress();
@@ -41,6 +42,9 @@ interface EventDispatcher<I> {
 
     /** Called once, after the member has joined. */
     void start(Owner owner, GroupState state);
+
+    /** Returns the tracker of replayed dead letters, or empty if this dispatcher leaves them to other members. */
+    Optional<ReplayTracker> replays();
 
     /** Returns the progress to store when the member acquires a segment with the given one. */
     SegmentProgress inherit(SegmentProgress progress);

@@ -6,6 +6,7 @@ import io.headrace.client.BatchHandler;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
+import io.headrace.client.Event;
 import io.headrace.client.EventConsumer;
 import io.headrace.client.EventHandler;
 import io.headrace.client.EventPointer;
@@ -16,6 +17,7 @@ import io.headrace.client.FailurePolicy;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderOptions;
+import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializer;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
@@ -25,8 +27,10 @@ import io.headrace.client.internal.EventTracer;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.SubscriberContext;
+import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Optional;
@@ -71,6 +75,17 @@ public final class GroupConsumer<T> {
         <E> EventReader<E> reader(StreamName stream, Serializer<E> events);
 
         StreamTransactions transactions(StreamName stream);
+
+        /** Reads one event with its metadata. */
+        default Single<Event<ByteBuffer>> fetch(EventPointer event, ReaderOptions reading) {
+            SegmentName segment = SegmentName.parse(event.segment()).orElseThrow();
+            StreamName stream = new StreamName(segment.scope(), segment.stream());
+            return Flowable.defer(() -> reader(stream, RAW)
+                            .with(reading)
+                            .events(new SegmentRange(
+                                    stream, segment.id(), event.offset(), event.offset() + event.length())))
+                    .firstOrError();
+        }
     }
 
     private final LoopResources resources;
@@ -251,6 +266,7 @@ public final class GroupConsumer<T> {
                                 options,
                                 state,
                                 deadLetters,
+                                new ServerReplaySource(resources, streams, group, readerOptions),
                                 output == null
                                         ? null
                                         : new OutputCommitter(

@@ -19,6 +19,7 @@ import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.vertx.core.Future;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -193,7 +194,8 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     private void scheduleCommit() {
         commitTimer = environment.schedule(environment.untilNextTick(options.commitInterval()), () -> {
             scheduleCommit();
-            if (assignment.hasUnstoredProgress(environment.current())) {
+            if (assignment.hasUnstoredProgress(environment.current())
+                    || replayProgress(environment.current(), List.of()).isPresent()) {
                 isCommitDue = true;
                 wakeMember();
             }
@@ -387,7 +389,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
             return false;
         }
         return (now - checkpointAtNanos >= 0 && state.needsCheckpoint())
-                || (dispatcher.needsCheckpoints() ? assignment.isDraining() : assignment.hasSegmentsToComplete());
+                || (dispatcher.needsCheckpoints() ? assignment.isDraining() : assignment.hasSegmentsToComplete(state));
     }
 
     private void restartCheckpointTimer(GroupState state) {
@@ -397,6 +399,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
 
     /** Adds the changed offsets and a heartbeat, unless there is nothing to write. */
     private void addProgress(GroupUpdate update, long now) {
+        replayProgress(update.state(), List.of()).ifPresent(update::add);
         GroupState state = update.state();
         SortedMap<String, Long> processed = assignment.processedOffsets(state);
         processed.entrySet().removeAll(state.segmentsOf(id).entrySet());
@@ -410,6 +413,10 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         if (!update.isEmpty() || lease.needsHeartbeat(now) || !reported.isEmpty()) {
             update.add(heartbeat(state, reported));
         }
+    }
+
+    private Optional<GroupRecord> replayProgress(GroupState state, Collection<Replay> committed) {
+        return dispatcher.replays().flatMap(replays -> replays.progress(state, committed));
     }
 
     private UpdateDistance heartbeat(GroupState state, Map<String, Long> offsets) {
@@ -427,12 +434,15 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         latest = state;
         logRemovedMembers(before, state);
         assignment.reconcile(state, environment.nanoTime());
+        if (dispatcher
+                .replays()
+                .filter(replays -> replays.onStateChanged(state))
+                .isPresent()) {
+            // Nothing else signals that the member has room for another replayed event.
+            requestRound(SessionMonitor.SUSPECT_INTERVAL);
+        }
         listener.onAssignment(state.segmentsOf(id).keySet());
-        // One member acts for the group. If it fails, its successor takes over after the expiry.
-        boolean isFirst = state.assigned().keySet().stream()
-                .filter(MemberId::hasSession)
-                .limit(1)
-                .anyMatch(id::equals);
+        boolean isFirst = actsForGroup(state);
         if (isFirst && publication.isComplete()) {
             publication = CheckpointPublisher.publish(environment, state).onFailure(this::fail);
         }
@@ -448,6 +458,14 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         requestTimedRound(state);
         phase = Phase.WAITING;
         scheduleRound();
+    }
+
+    /** Returns whether this member performs the group's shared tasks. If it fails, its successor takes over after the expiry. */
+    boolean actsForGroup(GroupState state) {
+        return state.assigned().keySet().stream()
+                .filter(MemberId::hasSession)
+                .limit(1)
+                .anyMatch(id::equals);
     }
 
     /** Requests a round for the decisions that depend on time instead of a change. */
@@ -516,10 +534,13 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     }
 
     @Override
-    public Future<Void> commit(Map<String, Long> offsets) {
+    public Future<Void> commit(Map<String, Long> offsets, Collection<Replay> replays) {
         return write(environment::commit, state -> {
                     checkMembership(state);
-                    return List.of(PassCheckpoint.commit(id, offsets, Map.of()), heartbeat(state, offsets));
+                    GroupUpdate update = new GroupUpdate(state);
+                    replayProgress(state, replays).ifPresent(update::add);
+                    update.addAll(List.of(PassCheckpoint.commit(id, offsets, Map.of()), heartbeat(state, offsets)));
+                    return update.records();
                 })
                 .mapEmpty();
     }
@@ -570,6 +591,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
 
     private List<GroupRecord> leaveRecords(GroupState state, Map<String, Long> offsets) {
         GroupUpdate update = new GroupUpdate(state);
+        replayProgress(state, List.of()).ifPresent(update::add);
         assignment.addProgress(update, assignment.changedProgress(state));
         update.addAll(ReaderRemoval.records(update.state(), id, offsets));
         return update.records();

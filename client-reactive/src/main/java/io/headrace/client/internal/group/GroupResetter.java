@@ -191,7 +191,7 @@ final class GroupResetter {
         }
         GroupState after = started;
         for (String stream : plan.copied) {
-            after = after.withPositionOf(before, stream);
+            after = Replay.add(after.withPositionOf(before, stream), Replay.markersOf(before, stream));
         }
         if (!after.equals(started)) {
             records.add(new Replace(after.withCheckpoint(Map.of())));

@@ -257,13 +257,20 @@ final class MemberAssignment {
                         && !dispatcher.isDrained(entry.getKey()));
     }
 
-    boolean hasSegmentsToComplete() {
-        return owned.keySet().stream().anyMatch(this::mayComplete);
+    boolean hasSegmentsToComplete(GroupState state) {
+        return owned.keySet().stream().anyMatch(segment -> mayComplete(state, segment));
     }
 
-    private boolean mayComplete(String name) {
+    private boolean mayComplete(GroupState state, String name) {
         OwnedSegment segment = Objects.requireNonNull(owned.get(name));
-        return !segment.isEarly && !segment.isReleasing && segment.successors != null && dispatcher.isDrained(name);
+        return !segment.isEarly
+                && !segment.isReleasing
+                && segment.successors != null
+                && dispatcher.isDrained(name)
+                && dispatcher
+                        .replays()
+                        .filter(replays -> replays.isAwaitedBy(state, name))
+                        .isEmpty();
     }
 
     /**
@@ -281,7 +288,10 @@ final class MemberAssignment {
             released.forEach(
                     segment -> update.add(new ReleaseSegment(id, segment.name, processedOffset(before, segment.name))));
         }
-        for (OwnedSegment segment : segments(segment -> mayComplete(segment.name))) {
+        for (OwnedSegment segment : segments(segment -> segment.successors != null)) {
+            if (!mayComplete(update.state(), segment.name)) {
+                continue;
+            }
             update.add(new CompleteSegment(
                     id,
                     segment.name,

@@ -41,9 +41,14 @@ final class OutputCommitter {
      * The output of consecutive processed events.
      *
      * @param offsets the offsets after these events, by segment
+     * @param replays the replayed events among them
      * @param onCommitted advances the position
      */
-    record Batch(List<StreamRecord<ByteBuffer>> output, Map<String, Long> offsets, Runnable onCommitted) {}
+    record Batch(
+            List<StreamRecord<ByteBuffer>> output,
+            Map<String, Long> offsets,
+            List<Replay> replays,
+            Runnable onCommitted) {}
 
     private final GroupEnvironment environment;
     private final OutputTransactions transactions;
@@ -147,7 +152,7 @@ final class OutputCommitter {
         return transactions
                 .prepare(batch.output(), ownerOf(session), environment.nextCommitNumber())
                 .compose(id -> Objects.requireNonNull(owner)
-                        .commit(batch.offsets())
+                        .commit(batch.offsets(), batch.replays())
                         .compose(decided -> transactions.commit(id)));
     }
 

@@ -3,6 +3,7 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import io.headrace.client.internal.loop.ClientLoop;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +73,11 @@ final class PendingDelivery<T> implements Delivery<T> {
     @Override
     public int attempt() {
         return attempt;
+    }
+
+    @Override
+    public Optional<EventPointer> deadLetter() {
+        return Optional.ofNullable(entries.get(0).replay).map(Replay::letter);
     }
 
     /**

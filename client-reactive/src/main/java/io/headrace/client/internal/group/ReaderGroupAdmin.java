@@ -16,12 +16,14 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
+import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.revision.SharedState;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +44,12 @@ import org.slf4j.LoggerFactory;
 /** Administers a reader group without joining it. Confined to the event loop. */
 public final class ReaderGroupAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderGroupAdmin.class);
+
+    /** Bounds the group's state. A replay takes about 100 bytes. */
+    private static final int MAX_REPLAYS = 1_000;
+
+    /** How long {@link #replay} waits for the members to finish any of the earlier replays. */
+    private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(10);
 
     private final LoopResources resources;
     private final String scope;
@@ -211,6 +219,46 @@ public final class ReaderGroupAdmin {
                             }
                         },
                         result::tryFail);
+    }
+
+    /**
+     * Asks the members to process dead letters again, and completes once the request is durable. Waits while the group has
+     * too many replays. Fails with {@link ConflictException} if that does not change, or if the group does not read an origin.
+     */
+    public Future<Void> replay(List<Replay> replays) {
+        return replay(replays, Integer.MAX_VALUE, System.nanoTime());
+    }
+
+    private Future<Void> replay(List<Replay> replays, long previousCount, long sinceNanos) {
+        return shared.fetch().compose(fetched -> {
+            long count = fetched.ends().keySet().stream()
+                    .filter(marker -> Replay.parse(marker).isPresent())
+                    .count();
+            if (count + replays.size() <= MAX_REPLAYS) {
+                return shared.update(state -> List.<GroupRecord>of(new Replace(withReplays(state, replays))))
+                        .mapEmpty();
+            }
+            long progressNanos = count < previousCount ? System.nanoTime() : sinceNanos;
+            if (System.nanoTime() - progressNanos > REPLAY_TIMEOUT.toNanos()) {
+                throw new ConflictException("the group has " + count + " replayed events waiting, and its members have"
+                        + " finished none in " + REPLAY_TIMEOUT.toSeconds() + " s");
+            }
+            return resources
+                    .loop()
+                    .delay(SessionMonitor.SUSPECT_INTERVAL)
+                    .compose(elapsed -> replay(replays, count, progressNanos));
+        });
+    }
+
+    private static GroupState withReplays(GroupState state, List<Replay> replays) {
+        Map<String, Long> markers = new TreeMap<>();
+        for (Replay replay : replays) {
+            if (state.segmentIds(replay.origin()).isEmpty()) {
+                throw new ConflictException("the group does not read " + replay.origin() + ", or has reached its end");
+            }
+            markers.put(replay.marker(), 0L);
+        }
+        return Replay.add(state, markers);
     }
 
     /** Initiates a checkpoint for all readers. Completes once the request is written. */

@@ -30,6 +30,9 @@
  * <p><b>Stops and resets.</b> Handlers may run on another thread, so {@code PendingDelivery} checks the consumer's state
  * and the lease when a call starts. {@code RunningConsumer} drains the calls, and {@code GroupResetter} describes resets.
  *
+ * <p><b>Dead letters.</b> A replay writes nothing to any stream. It adds a {@link io.headrace.client.internal.group.Replay} to
+ * the group's state, and the {@code ReplayTracker} of the member that owns the key reads the letter.
+ *
  * <p><b>Exactly-once output.</b> {@link io.headrace.client.internal.group.OutputCommitter} describes the two-phase
  * commit of a member's position and its output.
  *

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -229,6 +230,45 @@ final class ConsumerLifecycleTest {
         assertThat(group.deadLetters).containsExactly(70);
         assertThat(crashes).hasValueBetween(4, 5);
         assertFinalState();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HANDLE", "TRANSFORM"})
+    void deadLettersReplayedEventThatCrashesItsConsumer(Mode mode) {
+        group = new GroupSimulation(1, mode, 2, Duration.ofSeconds(30), OPTIONS.withRetry(RetryPolicy.attempts(3)));
+        group.handler = event -> {
+            group.members.get(0).kill();
+            return new Call(5, false);
+        };
+        group.replay(3);
+
+        for (int i = 0; i < 10 && group.members.isEmpty(); i++) {
+            group.start("a");
+            group.clock.runFor(Duration.ofSeconds(30));
+        }
+
+        assertThat(group.deadLetters).containsExactly(0);
+        assertThat(group.server.state().ends()).isEmpty();
+    }
+
+    @Test
+    void deliversReplayOnceThroughRollingDeployments() {
+        group = create(Mode.HANDLE, 4);
+        group.handler = event -> new Call(300, false);
+        Member member = group.start("a");
+        for (int i = 0; i < 5; i++) {
+            IntStream.range(0, 40).forEach(key -> group.replay(key % SimulatedStream.KEYS));
+            group.stream.scale(group.random);
+            Member next = group.start("m" + i);
+            group.clock.runFor(Duration.ofMillis(200L * i));
+            close(member);
+            member = next;
+        }
+
+        group.clock.runUntil(() -> group.server.state().ends().isEmpty(), HOUR);
+
+        assertThat(group.isAllProcessed()).isTrue();
+        assertThat(group.duplicates).isZero();
     }
 
     @Test

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.HeadraceException;
+import io.headrace.client.KeyRange;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamName;
@@ -16,6 +18,7 @@ import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.group.SimulatedClock.SimulatedProcess;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.disposables.CompositeDisposable;
+import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +27,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -112,6 +116,33 @@ final class GroupSimulation {
 
     Member start(String name, long clockSkewMillis) {
         return new Member(name, new SimulatedProcess(), clockSkewMillis, new HashSet<>());
+    }
+
+    /** Asks the group to process a dead letter with the given key. The event gets the next number. */
+    void replay(int key) {
+        Event<ByteBuffer> letter = stream.addLetter(key);
+        Replay replay = new Replay(letter.pointer(), StreamName.of("sc/st"), (double) key / SimulatedStream.KEYS);
+        server.append(List.of(new GroupRecord.Replace(Replay.add(server.state(), Map.of(replay.marker(), 0L)))));
+    }
+
+    private final class SimulatedReplaySource implements ReplaySource {
+        private final SimulatedProcess process;
+
+        SimulatedReplaySource(SimulatedProcess process) {
+            this.process = process;
+        }
+
+        @Override
+        public Future<Optional<Event<ByteBuffer>>> read(EventPointer letter) {
+            return server.call(process, () -> Optional.ofNullable(stream.letters.get(letter)));
+        }
+
+        @Override
+        public Future<KeyRange> rangeOf(String name) {
+            SimulatedStream.Segment segment = stream.segment(name);
+            double keys = SimulatedStream.KEYS;
+            return server.call(process, () -> new KeyRange(segment.low / keys, segment.high / keys));
+        }
     }
 
     boolean isAllProcessed() {
@@ -230,6 +261,7 @@ final class GroupSimulation {
                                     return event;
                                 })
                                 .mapEmpty(),
+                        new SimulatedReplaySource(process),
                         mode == Mode.TRANSFORM
                                 ? new OutputCommitter(client, client, memberId.session(), options.commitInterval())
                                 : null);
@@ -260,7 +292,8 @@ final class GroupSimulation {
         }
 
         private void onDelivery(PendingDelivery<ByteBuffer> delivery) {
-            assertThat(delivery.entries.get(0).window.size()).isLessThanOrEqualTo(options.maxPendingEvents());
+            assertThat(delivery.entries.get(0).window.size())
+                    .isLessThanOrEqualTo(options.maxPendingEvents() + stream.letters.size());
             maxConcurrency = Math.max(maxConcurrency, ++running);
             Runnable ack = mode == Mode.TRANSFORM
                     ? () -> delivery.ack(List.of(StreamRecord.of(delivery.value())), Integer.BYTES)
@@ -314,6 +347,8 @@ final class GroupSimulation {
                 assertThat(busyKeys.add(stream.keys.get(event)))
                         .as("the key of %d is idle", event)
                         .isTrue();
+            } else if (stream.isReplayed(event) || stream.isReplayed(previousInBatch)) {
+                assertThat(stream.keys.get(event)).isEqualTo(stream.keys.get(previousInBatch));
             } else {
                 assertThat(stream.previous.get(event)).isEqualTo(previousInBatch);
             }

@@ -63,6 +63,9 @@ final class GroupSimulationTest {
             for (int i = random.nextInt(8); i > 0; i--) {
                 simulation.stream.append(random.nextInt(SimulatedStream.KEYS), random.nextDouble() < keyedShare);
             }
+            if (mode != Mode.CHECKPOINTS && random.nextInt(4) == 0) {
+                simulation.replay(random.nextInt(SimulatedStream.KEYS));
+            }
             injectFault(simulation, step);
             simulation.clock.runFor(Duration.ofMillis(1 + random.nextInt(1_000)));
         }
@@ -71,10 +74,14 @@ final class GroupSimulationTest {
         simulation.stream.seal();
         // Late requests of dead members arrive first, so that the last member finds their prepared transactions.
         simulation.clock.runFor(Duration.ofSeconds(40));
+        if (mode != Mode.CHECKPOINTS && !simulation.server.state().isAtEnd()) {
+            simulation.replay(random.nextInt(SimulatedStream.KEYS));
+        }
         simulation.start("last");
         simulation.clock.runUntil(simulation.members::isEmpty, Duration.ofMinutes(20));
         assertThat(simulation.isAllProcessed()).isTrue();
         assertThat(simulation.server.state().isAtEnd()).isTrue();
+        assertThat(simulation.server.state().ends()).as("replays").isEmpty();
         if (mode == Mode.TRANSFORM) {
             assertOutput(simulation);
         }
@@ -126,6 +133,9 @@ final class GroupSimulationTest {
                 .allMatch(event -> simulation.deadLetters.contains(event) || output.contains(event));
         Map<Integer, Integer> lastByKey = new HashMap<>();
         for (int event : output) {
+            if (simulation.stream.isReplayed(event)) {
+                continue;
+            }
             int key = simulation.stream.keys.get(event);
             assertThat(event).as("output for key %d", key).isGreaterThan(lastByKey.getOrDefault(key, -1));
             lastByKey.put(key, event);

@@ -9,6 +9,7 @@ import io.headrace.client.internal.group.GroupRecord.FutureSegment;
 import io.headrace.codecs.name.SegmentName;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,6 +59,11 @@ final class SimulatedStream {
     /** The previous event with the same key, or -1, by event number. */
     final List<Integer> previous = new ArrayList<>();
 
+    /** The events that have been replayed, by the pointer of their letter. */
+    final Map<EventPointer, Event<ByteBuffer>> letters = new HashMap<>();
+
+    private final BitSet replayed = new BitSet();
+
     /** Called when data has been added or a segment sealed. */
     Runnable onChanged = () -> {};
 
@@ -98,6 +104,24 @@ final class SimulatedStream {
                         ? Event.of(StreamRecord.of(value).withKey("k" + key), pointer, () -> new Position(Map.of()))
                         : new Event<>(value, pointer, () -> new Position(Map.of())));
         onChanged.run();
+    }
+
+    /** Creates an event that is in no segment, and has no order relative to the others. */
+    Event<ByteBuffer> addLetter(int key) {
+        int number = keys.size();
+        keys.add(key);
+        previous.add(-1);
+        replayed.set(number);
+        EventPointer pointer = new EventPointer("sc/dead/0.#epoch.0", (long) number * EVENT_BYTES, EVENT_BYTES);
+        ByteBuffer value = ByteBuffer.allocate(Integer.BYTES).putInt(0, number);
+        Event<ByteBuffer> letter =
+                Event.of(StreamRecord.of(value).withKey("k" + key), pointer, () -> new Position(Map.of()));
+        letters.put(pointer, letter);
+        return letter;
+    }
+
+    boolean isReplayed(int event) {
+        return replayed.get(event);
     }
 
     /** Splits a random segment, or merges it with the next one. */

@@ -75,8 +75,8 @@ final class DeadLetterCommands {
     @Command(
             name = "replay",
             description = {
-                "Writes the pending dead letters back to the streams that they came from.",
-                "Only the group that failed reads them again. Progress is stored in the reader group"
+                "Delivers the pending dead letters again to the reader groups that failed.",
+                "The streams that they came from do not change. Progress is stored in the reader group"
                         + " STREAM-replay-0, so the next replay continues where this one stops."
             })
     static void replay(

@@ -288,8 +288,12 @@ final class HttpAuthorizationTest {
     }
 
     @Test
-    void replaysDeadLetterOnlyIfCallerMayWriteToItsOrigin() throws Exception {
+    void replaysDeadLetterOnlyIfCallerMayChangeItsGroup() throws Exception {
         createStream("secret");
+        JsonObject join =
+                TestWebSocketPeer.message("join", "1").put("group", "s/closed").put("streams", List.of("s/secret"));
+        assertThat(exchange(socket("admin"), join.put("permits", 0)).getString("op"))
+                .isEqualTo("joined");
         JsonObject scaling = new JsonObject().put("type", "FIXED_NUM_SEGMENTS").put("minSegments", 1);
         create(
                 "/v1/scopes/s/streams",
@@ -299,7 +303,7 @@ final class HttpAuthorizationTest {
                         .put("format", "RECORDS"));
         String failed = "/v1/scopes/s/streams/failed";
         List<JsonObject> forged = new DeadLetter(
-                        new EventPointer("s/secret/0.#epoch.0", 0, 9), "s/g", 1, "", Instant.EPOCH)
+                        new EventPointer("s/secret/0.#epoch.0", 0, 9), "s/closed", 1, "", Instant.EPOCH)
                 .headers().stream()
                         .map(header ->
                                 new JsonObject().put("name", header.name()).put("text", header.text()))
@@ -319,7 +323,7 @@ final class HttpAuthorizationTest {
         assertThat(listEvents(failed + "/dead-letters")).hasSize(1);
         assertThat(postStatus(replay, "admin", toOrigin)).isEqualTo(200);
         assertThat(listEvents("/v1/scopes/s/streams/secret/events?from=earliest"))
-                .hasSize(1);
+                .isEmpty();
         assertThat(listEvents(failed + "/dead-letters")).isEmpty();
     }
 

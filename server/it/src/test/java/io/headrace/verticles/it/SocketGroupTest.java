@@ -20,6 +20,8 @@ import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.ReplayOptions;
 import io.headrace.client.admin.StreamLag;
 import io.headrace.testkit.net.FaultProxy;
 import io.reactivex.rxjava3.core.Flowable;
@@ -27,7 +29,9 @@ import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +46,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests WebSocket reader group members, alone and together with reactive client readers. */
 @Tag("long")
@@ -539,6 +545,63 @@ final class SocketGroupTest extends GatewayTest {
             assertJoined(peer.send(join));
             assertThat(number(peer.nextJson())).isZero();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 600_000})
+    void deliversReplayedEventAndDeadLettersItAgain(int length) throws Exception {
+        createStream("a", 1);
+        createGroup();
+        StreamName failed = new StreamName(scope, "failed");
+        client.administration()
+                .createStream(failed, StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS))
+                .blockingGet();
+        assertStatus(201, post(events("a"), "x".repeat(length)));
+        DeadLetterStream letters = client.deadLetters(failed);
+
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            assertJoined(
+                    peer.send(join("r", 9).put("onFailure", "deadLetter").put("deadLetterStream", failed.toString())));
+            for (int i = 0; i < 3; i++) {
+                JsonObject event = peer.nextJson();
+                assertThat(event.getString("text")).hasSize(length);
+                assertThat(event.getString("stream")).isEqualTo(stream.toString());
+                assertThat(event.fieldNames()).doesNotContain("headers");
+                peer.send(answer("nack", event).put("permanent", true));
+                eventually(() -> letters.pending().count().blockingGet() == 1);
+                assertThat(DeadLetter.of(letters.pending().blockingSingle())
+                                .orElseThrow()
+                                .origin()
+                                .segment())
+                        .startsWith(stream + "/");
+                letters.replay(ReplayOptions.defaults()).blockingGet();
+            }
+        }
+    }
+
+    @Test
+    void listsDeadLettersInPages() throws Exception {
+        createStream("a", 3);
+        write(0, 120);
+        scale();
+        write(120, 250);
+        List<Integer> listed = new ArrayList<>();
+
+        for (String query = ""; query != null; ) {
+            JsonObject page = new JsonObject(HTTP.send(
+                            request("/v1/scopes/" + scope + "/streams/a/dead-letters" + query)
+                                    .build(),
+                            BodyHandlers.ofString())
+                    .body());
+            String last = "";
+            for (Object event : page.getJsonArray("events")) {
+                listed.add(Integer.parseInt(((JsonObject) event).getString("text")));
+                last = ((JsonObject) event).getString("pointer");
+            }
+            query = page.getBoolean("isComplete") ? null : "?after=" + URLEncoder.encode(last, StandardCharsets.UTF_8);
+        }
+
+        assertThat(listed).containsExactlyInAnyOrderElementsOf(numbers(250));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.headrace.client.ClosedException;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
 import io.headrace.client.HandlerException;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.StreamName;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,9 +48,15 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
     /** How long a membership outlives its connection, unless its session timeout is shorter. */
     private static final long GRACE_MILLIS = 3_000;
 
-    /** @param message null if the event was replayed for another group */
+    /**
+     * @param message null if the event was replayed for another group
+     * @param streams the streams that the event comes from, which include the dead-letter stream of a replay
+     */
     record EncodedEvent(
-            MemberPeer.@Nullable Outgoing message, String stream, String deliveryId, Delivery<byte[]> delivery) {}
+            MemberPeer.@Nullable Outgoing message,
+            List<String> streams,
+            String deliveryId,
+            Delivery<byte[]> delivery) {}
 
     private final String id;
     private final String group;
@@ -119,18 +127,29 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
                         + " seconds; join again"));
     }
 
-    private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> event) {
-        String segment = event.pointer().segment();
-        String stream =
-                SegmentName.parse(segment).map(SegmentName::scopedStream).orElse(segment);
+    private static String streamOf(EventPointer event) {
+        return SegmentName.parse(event.segment()).map(SegmentName::scopedStream).orElse(event.segment());
+    }
+
+    private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> fetched) {
+        // The client does both of the following itself, unless the event is too large to be read with its headers.
+        Optional<Event<byte[]>> own =
+                delivery.deadLetter().filter(fetched.pointer()::equals).isPresent()
+                        ? DeadLetter.originalOf(fetched, group)
+                        : Optional.of(fetched).filter(copy -> DeadLetter.replayedFor(copy)
+                                .orElse(group)
+                                .equals(group));
+        String stream = streamOf(own.orElse(fetched).pointer());
+        List<String> streams = delivery.deadLetter()
+                .map(letter -> List.of(streamOf(letter), stream))
+                .orElseGet(() -> List.of(stream));
         String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
         JsonObject message = PeerMessage.response("event", id)
                 .put("stream", stream)
                 .put(PeerMessage.DELIVERY, deliveryId)
                 .put("attempt", delivery.attempt());
-        // The client skips such events itself, unless they are too large to be read with their headers.
-        boolean isForeign = !DeadLetter.replayedFor(event).orElse(group).equals(group);
-        return new EncodedEvent(isForeign ? null : peer.encode(message, event), stream, deliveryId, delivery);
+        return new EncodedEvent(
+                own.map(event -> peer.encode(message, event)).orElse(null), streams, deliveryId, delivery);
     }
 
     public void permit(long count) {
@@ -260,9 +279,11 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
             return Future.succeededFuture();
         }
         // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
-        if (checked.add(event.stream)) {
+        for (String stream : event.streams) {
             try {
-                checkStream.accept(StreamName.of(event.stream));
+                if (checked.add(stream)) {
+                    checkStream.accept(StreamName.of(stream));
+                }
             } catch (ProblemException | IllegalArgumentException e) {
                 onFailure(e);
                 return Future.succeededFuture();

@@ -12,6 +12,7 @@ import io.headrace.client.admin.DeadLetterStream;
 import io.headrace.client.admin.DeadLetterStream.ReplayResult;
 import io.headrace.client.admin.ReplayOptions;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.codecs.name.Names;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
@@ -34,7 +35,7 @@ public final class DeadLetterRoutes {
     private static final String LETTER = "letter";
     private static final int MAX_LISTED = 100;
 
-    /** Letters are written one at a time, and a request must finish within a minute. */
+    /** A request must finish within a minute. */
     private static final int MAX_REPLAYED = 1_000;
 
     /** Each replay holds a reader's buffers outside the gateway's other budgets. One owner may run half of these. */
@@ -71,10 +72,14 @@ public final class DeadLetterRoutes {
     }
 
     private void list(RoutingContext context) {
+        DeadLetterStream letters = client.deadLetters(EventRoutes.stream(context));
+        String after = context.queryParams().get("after");
         new EventPage(context, MAX_LISTED)
                 .start(
                         null,
-                        client.deadLetters(EventRoutes.stream(context)).pending(EventFlow.DEFAULT_READER_OPTIONS),
+                        after == null
+                                ? letters.pending(EventFlow.DEFAULT_READER_OPTIONS)
+                                : letters.pendingAfter(EventPointer.parse(after), EventFlow.DEFAULT_READER_OPTIONS),
                         responses,
                         largeEvents);
     }
@@ -116,7 +121,11 @@ public final class DeadLetterRoutes {
                 .withSkipInvalid(body.flag("skipInvalid"))
                 .withAuthorizer(target -> Completable.create(done -> loop.runOnContext(nothing -> {
                     try {
-                        requireWriteAccess(context, target);
+                        if (body.has("to")) {
+                            requireWriteAccess(context, target);
+                        } else {
+                            requireGroupAccess(context, target);
+                        }
                         done.onComplete();
                     } catch (ProblemException e) {
                         done.tryOnError(e);
@@ -130,9 +139,14 @@ public final class DeadLetterRoutes {
         return options.withTarget(target);
     }
 
-    /** The gateway writes with its own credentials, and any writer of the dead-letter stream can forge an origin. */
     private static void requireWriteAccess(RoutingContext context, StreamName stream) {
         HttpAuthHandler.require(context, Operation.WRITE_STREAM.on(stream.scope(), stream.name()));
+    }
+
+    /** The gateway writes with its own credentials, and any writer of the dead-letter stream can name any group. */
+    private static void requireGroupAccess(RoutingContext context, StreamName stateStream) {
+        String group = stateStream.name().substring(Names.readerGroupStream("").length());
+        HttpAuthHandler.require(context, Operation.UPDATE_GROUP.on(stateStream.scope(), group));
     }
 
     private Future<JsonObject> run(RoutingContext context, Single<JsonObject> operation) {
