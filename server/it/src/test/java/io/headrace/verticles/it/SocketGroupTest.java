@@ -31,6 +31,7 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -602,6 +603,32 @@ final class SocketGroupTest extends GatewayTest {
         }
 
         assertThat(listed).containsExactlyInAnyOrderElementsOf(numbers(250));
+    }
+
+    @Test
+    void appliesAcknowledgementsThatWaitBehindPublishWhenSocketCloses() throws Exception {
+        createStream("a", 1);
+        createStream("b", 1);
+        createGroup();
+        for (int round = 0; round < 8; round++) {
+            write(0, 60);
+            try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+                assertJoined(peer.send(join("r", 60).put("keyOrder", false)));
+                List<JsonObject> events = new ArrayList<>();
+                for (int i = 0; i < 60; i++) {
+                    events.add(peer.nextJson());
+                }
+                for (int i = 0; i < 3; i++) {
+                    peer.send(message("publish", "p" + i)
+                            .put("stream", scope + "/b")
+                            .put("text", "x".repeat(350_000)));
+                }
+                events.forEach(event -> peer.send(answer("ack", event)));
+                peer.socket.sendClose(WebSocket.NORMAL_CLOSURE, "").join();
+
+                eventually(() -> group.unreadBytes().blockingGet() == 0);
+            }
+        }
     }
 
     @Test

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,12 @@ public final class SocketSession implements SocketPeer {
             SocketOp.BEGIN,
             SocketOp.RESUME,
             SocketOp.STATUS);
+
+    /** The operations that end a reader group's delivery. */
+    private static final Set<SocketOp> ANSWERS = EnumSet.of(SocketOp.ACK, SocketOp.NACK, SocketOp.RELEASE);
+
+    /** Larger messages are not parsed once the socket has closed. */
+    private static final int MAX_ANSWER_BYTES = 4 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
@@ -260,6 +267,7 @@ public final class SocketSession implements SocketPeer {
 
     private void onClosed() {
         state = State.CLOSED;
+        applyPendingAnswers();
         discardPending();
         sequencer.clear();
         frameBytes = 0;
@@ -272,6 +280,20 @@ public final class SocketSession implements SocketPeer {
         publishHandler.close();
         updateFlowControl();
         closed.tryComplete();
+    }
+
+    /** The peer cannot know that its last acknowledgements are waiting behind other requests, because they have no response. */
+    private void applyPendingAnswers() {
+        for (PendingMessage pending : List.copyOf(pendingMessages)) {
+            try {
+                PeerMessage message = pending.bytes <= MAX_ANSWER_BYTES ? pending.parser.get() : null;
+                if (message != null && ANSWERS.contains(message.op())) {
+                    var unused = handle(message.id(), message, pending.bytes);
+                }
+            } catch (ProblemException | IllegalArgumentException e) {
+                LOG.debug("Ignoring an invalid message from closed WebSocket {}", socket.remoteAddress(), e);
+            }
+        }
     }
 
     public Future<Void> closed() {
