@@ -41,7 +41,8 @@ import java.util.function.Predicate;
  *       from the state that it replaces. The members then rejoin.
  * </ol>
  *
- * <p>If the initiator fails, a member applies the controller's configuration, or ends the pause if that is unchanged.
+ * <p>If the initiator fails, a member applies the controller's configuration, or ends the pause if that is unchanged. It treats a
+ * stream as unmoved if the start cut equals the group's position.
  */
 final class GroupResetter {
     private static final int MAX_ATTEMPTS = 10;
@@ -85,7 +86,9 @@ final class GroupResetter {
                             settings.apply(state), state.config().id(), expected);
                     // The first plan only keeps an invalid reset from disturbing the members.
                     return plan(state, target, keepsPosition).compose(valid -> pause(state.config(), valid.copied)
-                            .compose(paused -> plan(paused, target, keepsPosition))
+                            .compose(paused -> plan(paused, target, keepsPosition)
+                                    .compose(plan -> discardAmbiguousProgress(paused, plan)
+                                            .map(plan)))
                             .compose(plan -> calls.update(group.scope(), group.name(), plan.config)
                                     .compose(generation -> apply(plan, generation)))
                             .recover(cause -> recover(cause).compose(resolved -> reset(settings, keepsPosition))));
@@ -133,6 +136,32 @@ final class GroupResetter {
         return Future.all(lookups).compose(all -> {
             GroupConfig config = new GroupConfig(target.settings().from(cuts), target.id(), target.generation());
             return InitialSegments.of(resources, config).map(initial -> new Plan(config, initial, copied));
+        });
+    }
+
+    /** Returns the streams that a configuration starts and ends where the group already does. */
+    private static Set<String> streamsAtPosition(GroupState state, GroupConfig config) {
+        Set<String> streams = new TreeSet<>();
+        GroupView.confirmed(state).forEach((name, cut) -> {
+            Bounds before = state.config().settings().streams().get(name);
+            Bounds after = config.settings().streams().get(name);
+            if (before != null
+                    && after != null
+                    && after.from().equals(Optional.of(cut))
+                    && after.to().equals(before.to())) {
+                streams.add(name);
+            }
+        });
+        return streams;
+    }
+
+    /** A stream that is reset to its own position repeats the finished events after it, even if a member completes the reset. */
+    private Future<GroupState> discardAmbiguousProgress(GroupState paused, Plan plan) {
+        Set<String> moved = streamsAtPosition(paused, plan.config);
+        moved.removeAll(plan.copied);
+        return shared.update(state -> {
+            GroupState cleared = state.withoutProgressIn(moved);
+            return cleared.equals(state) ? List.<GroupRecord>of() : List.of(new Replace(cleared));
         });
     }
 
@@ -208,7 +237,9 @@ final class GroupResetter {
                     }
                     return InitialSegments.of(resources, stored)
                             .compose(
-                                    initial -> apply(new Plan(stored, initial, Set.of()), stored.generation()),
+                                    initial -> apply(
+                                            new Plan(stored, initial, streamsAtPosition(state, stored)),
+                                            stored.generation()),
                                     // A stream has been deleted since, which must not pause the others forever.
                                     cause -> cause instanceof NotFoundException
                                             ? resume(state.config())

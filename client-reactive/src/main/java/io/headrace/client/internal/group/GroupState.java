@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -170,6 +171,13 @@ public record GroupState(
     GroupState withoutFutureSegments(String stream) {
         Builder builder = new Builder(this);
         builder.future.keySet().removeIf(segment -> segment.startsWith(stream + '/'));
+        return builder.build();
+    }
+
+    /** Returns a copy without the progress in some streams, each given as {@code scope/stream}. */
+    GroupState withoutProgressIn(Set<String> streams) {
+        Builder builder = new Builder(this);
+        streams.forEach(stream -> replaceStream(stream, builder.progress, Map.of()));
         return builder.build();
     }
 

@@ -15,6 +15,7 @@ import io.headrace.client.Event;
 import io.headrace.client.GroupEvent;
 import io.headrace.client.GroupEvent.AtCheckpoint;
 import io.headrace.client.GroupEvent.Read;
+import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.KeyRange;
@@ -428,6 +429,44 @@ final class ReaderGroupTest extends GroupTestBase {
         state.write(StateFrames.changes(List.of(GroupRecordFormat.toBytes(new SetUpdating(true)))))
                 .blockingAwait();
         SubscriberAwaiter.await(read(group, "r"), 10).assertNoErrors().cancel();
+    }
+
+    @Test
+    @Tag("long")
+    void keepsProgressWhenReaderCompletesInterruptedReconfiguration() {
+        StreamName stream = stream("a", 1);
+        write(stream, 0, 10);
+        ReaderGroup group = createCheckpointingGroup("g", stream);
+        GroupReader<String> reader = group.reader("r", Serializers.utf8())
+                .with(ConsumerOptions.defaults().withKeyOrder(false));
+        reader.deliveries()
+                .skip(1)
+                .doOnNext(Delivery::ack)
+                .take(9)
+                .ignoreElements()
+                .blockingAwait();
+        await(group.readers(), readers -> readers.isEmpty());
+        RevisionedStream<byte[]> state =
+                client.revisionedStream(new StreamName(scope, Names.readerGroupStream("g")), Serializers.bytes());
+        List<byte[]> before = state.oldest()
+                .flatMapPublisher(state::read)
+                .map(entry -> entry.value())
+                .toList()
+                .blockingGet();
+
+        // Restores the state of the pause, which the controller is ahead of.
+        group.reconfigure(fastConfig(stream).withMaxCheckpoints(7)).blockingAwait();
+        Flowable.fromIterable(before).concatMapCompletable(state::write).blockingAwait();
+        state.write(StateFrames.changes(List.of(GroupRecordFormat.toBytes(new SetUpdating(true)))))
+                .blockingAwait();
+        admin.sealStream(stream).blockingAwait();
+
+        assertThat(reader.deliveries()
+                        .doOnNext(Delivery::ack)
+                        .map(Delivery::value)
+                        .toList()
+                        .blockingGet())
+                .containsExactly(event(0));
     }
 
     @Test
