@@ -30,6 +30,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A subscription that lasts for one session. Joins the group, emits the items of an {@link EventDispatcher} on demand,
@@ -40,10 +42,15 @@ import org.reactivestreams.Subscriber;
  */
 final class GroupSubscription<E, I> extends LoopSubscription<I> implements GroupMember.Listener {
 
+    private static final Logger LOG = LoggerFactory.getLogger(GroupSubscription.class);
+
     /** The maximum number of attempts to skip deleted data when the state is modified concurrently. */
     private static final int MAX_SKIP_ATTEMPTS = 10;
 
     private static final Duration REJOIN_DELAY = Duration.ofMillis(250);
+
+    /** How often a running group checks whether a stream that it has finished has been recreated. */
+    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(5);
 
     /** Creates the dispatcher of a session. */
     interface DispatcherFactory<E, I> {
@@ -74,6 +81,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     private Future<Void> prerequisiteMet = Future.succeededFuture();
     private Predicate<String> mayReplace = namesake -> true;
     private ClientLoop.@Nullable Cancellable shutdownHook;
+    private ClientLoop.Cancellable discoveryTimer = () -> {};
     private boolean isJoinSent;
     private boolean isSkipping;
     private boolean isReleased;
@@ -181,6 +189,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     /** Checks for streams that were recreated after the group finished reading them. */
     private Future<Void> onJoined(GroupState state) {
         hasJoined = true;
+        scheduleDiscovery();
         if (!DeletedDataSkipper.isStreamMissing(state)) {
             return Future.succeededFuture();
         }
@@ -188,6 +197,23 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
                 .compose(skipped -> skipped.areAllStreamsDeleted()
                         ? Future.failedFuture(skipped.toException(group, ""))
                         : Future.succeededFuture());
+    }
+
+    private void scheduleDiscovery() {
+        if (!isDone()) {
+            discoveryTimer = loop.schedule(DISCOVERY_INTERVAL, this::discoverRecreatedStreams);
+        }
+    }
+
+    private void discoverRecreatedStreams() {
+        GroupState state = environment.current();
+        if (!member.actsForGroup(state) || state.updating() || !DeletedDataSkipper.isStreamMissing(state)) {
+            scheduleDiscovery();
+            return;
+        }
+        skip(current -> current, DeletedDataSkipper::resolveMissingStreams, MAX_SKIP_ATTEMPTS)
+                .onFailure(cause -> LOG.debug("Failed to check the finished streams of reader group {}", group, cause))
+                .onComplete(checked -> scheduleDiscovery());
     }
 
     @Override
@@ -260,6 +286,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
             return;
         }
         isReleased = true;
+        discoveryTimer.cancel();
         ClientLoop.Cancellable registered = shutdownHook;
         if (registered == null) {
             left.complete();

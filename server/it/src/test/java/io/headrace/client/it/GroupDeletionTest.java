@@ -21,9 +21,11 @@ import io.headrace.server.SubscriberAwaiter;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -132,6 +134,25 @@ final class GroupDeletionTest extends GroupTestBase {
         write(stream, 3, 2);
         assertThat(lag(group, stream).bytes()).isEqualTo(length(stream)).isPositive();
         assertThat(readNext(group, 2)).containsExactly(event(3), event(4));
+    }
+
+    @Test
+    @Tag("long")
+    void discoversRecreatedStreamWhileReadingAnother() {
+        StreamName stream = stream("a", 1);
+        createGroup("g", fastConfig(stream).withStream(stream("b", 1), Bounds.NONE));
+        ReaderGroup group = groups.group("g");
+        write(stream, 0, 1);
+        TestSubscriber<String> subscriber = SubscriberAwaiter.await(read(group, "r"), 1);
+        admin.sealStream(stream).blockingAwait();
+        await(segmentCounts(group), counts -> counts.equals(Map.of("r", 1)));
+
+        admin.deleteStream(stream).ignoreElement().blockingAwait();
+        write(stream("a", 2), 1, 1);
+
+        SubscriberAwaiter.await(subscriber, 2)
+                .assertValuesOnly(event(0), event(1))
+                .cancel();
     }
 
     @Test
