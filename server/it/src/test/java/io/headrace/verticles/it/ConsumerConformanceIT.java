@@ -139,6 +139,19 @@ final class ConsumerConformanceIT {
         });
         withoutRepeats("a reset that keeps the position", () -> reset(Set.of(PRICES)));
 
+        withoutRepeats(
+                "a failing event",
+                () -> withFailingEvent(() -> {
+                    scale(5);
+                    awaitProgress();
+                    for (Kind kind : Kind.available()) {
+                        members.get(kind).remove().close();
+                    }
+                    awaitProgress();
+                    reset(Set.of(PRICES));
+                    awaitProgress();
+                    scale(2);
+                }));
         duringWrites("a reset to the start", () -> {
             consumers.tables.values().forEach(table -> table.rows.clear());
             reset(Set.of());
@@ -228,6 +241,22 @@ final class ConsumerConformanceIT {
             eventually(() -> table.failures.get() > 50);
             table.failureRate = 0;
         }
+    }
+
+    /** Rejects the next product during an operation, after which the later products must still arrive. */
+    private void withFailingEvent(Executable operation) throws Throwable {
+        String product = "p" + (expected.size() + 2 * PRODUCTS_PER_BATCH);
+        consumers.tables.values().forEach(table -> {
+            table.failures.set(0);
+            table.rejectedKey = product;
+        });
+        consumers.tables.values().forEach(table -> eventually(() -> table.failures.get() > 0));
+        operation.execute();
+        awaitProgress();
+        consumers.tables.values().forEach(table -> {
+            assertThat(table.rows).doesNotContainKey(product);
+            table.rejectedKey = "";
+        });
     }
 
     private void scale(int count) {

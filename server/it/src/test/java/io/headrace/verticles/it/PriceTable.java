@@ -21,6 +21,9 @@ final class PriceTable {
     /** The probability that an upsert fails. */
     volatile double failureRate;
 
+    /** A product whose upserts always fail. */
+    volatile String rejectedKey = "";
+
     CompletableFuture<Void> upsert(String key, String value) {
         maxInProgress.accumulateAndGet(inProgress.incrementAndGet(), Math::max);
         long latency = ThreadLocalRandom.current().nextInt(MAX_LATENCY_MILLIS);
@@ -31,7 +34,7 @@ final class PriceTable {
     }
 
     private void store(String key, String value) {
-        if (ThreadLocalRandom.current().nextDouble() < failureRate) {
+        if (key.equals(rejectedKey) || ThreadLocalRandom.current().nextDouble() < failureRate) {
             failures.incrementAndGet();
             throw new IllegalStateException("the database is unavailable");
         }
