@@ -19,9 +19,13 @@ list() {
 on() { nsenter --net --target "${holders[$1]}" "${@:2}"; }
 start_on() { start "$2-$1" nsenter --net --target "${holders[$1]}" "${@:3}"; } # machine, name, command ...
 
-# Connects three machines to a bridge in the benchmark's namespace. They disappear with their processes.
+# Connects three machines to a bridge in the benchmark's namespace.
 create_machines() {
-  local n
+  local n link
+  # Unclosed connections keep the previous machines alive, and those would answer for the same addresses.
+  for link in $(ip -n "$namespace" -brief link show type veth | cut -d @ -f 1); do
+    ip -n "$namespace" link delete "$link" 2>/dev/null || true
+  done
   if [ -z "$(ip -n "$namespace" link show type bridge)" ]; then
     ip -n "$namespace" link add name hub address 02:00:00:00:00:01 up type bridge
     ip -n "$namespace" address add 198.18.0.1/24 dev hub
@@ -111,10 +115,10 @@ leader() {
   return 1
 }
 
-# Acts like an operator who watches the problems of the first node.
+# Acts like an operator who waits until the first node names the missing machine.
 recover_when_asked() {
   local deadline=$((SECONDS + 200))
-  until on 0 curl -s --max-time 5 "http://${addresses[0]}:9290/health" | grep bookie_awaited >/dev/null; do
+  until on 0 curl -s --max-time 5 "http://${addresses[0]}:9290/health" | grep -F "only the bookie at ${addresses[2]}" >/dev/null; do
     [ $SECONDS -lt $deadline ] || return 1
     sleep 0.5
   done
