@@ -259,17 +259,19 @@ public final class ClusterOperations {
      */
     boolean recover(String bookie, LogOptions logs) throws InterruptedException {
         Set<String> missing;
+        boolean isRegistered;
         try (ClusterAdmin admin = ClusterAdmin.connect(zooKeeper, CONNECT_TIMEOUT_MILLIS)) {
-            if (admin.bookies().stream().anyMatch(running -> running.name().equals(bookie))) {
-                throw CommandException.failed(
-                        bookie + " is running and has its data; to remove it permanently, stop it first");
-            }
+            isRegistered =
+                    admin.bookies().stream().anyMatch(running -> running.name().equals(bookie));
             missing = new TreeSet<>(admin.missingBookies());
         }
         missing.addAll(ReplicationReport.read(logs).missing());
         if (!bookie.isEmpty() && !missing.contains(bookie)) {
             throw CommandException.failed(
-                    "bookie " + bookie + " is not listed as missing; run headrace doctor to list missing bookies");
+                    isRegistered
+                            ? bookie + " is running and has its data; to remove it permanently, stop it first"
+                            : "bookie " + bookie
+                                    + " is not listed as missing; run headrace doctor to list missing bookies");
         }
         for (String lost : bookie.isEmpty() ? missing : Set.of(bookie)) {
             out.println(lost + " is declared lost; restoring its replicas");

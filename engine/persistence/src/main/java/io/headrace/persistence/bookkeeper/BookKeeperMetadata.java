@@ -3,7 +3,9 @@ package io.headrace.persistence.bookkeeper;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -28,6 +30,13 @@ import org.slf4j.LoggerFactory;
 /** Provides blocking access to ledger and bookie metadata. Calls wait while ZooKeeper is unavailable. Thread-safe. */
 public final class BookKeeperMetadata implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookKeeperMetadata.class);
+
+    /** The parent of the bookies' leases. Each lease is the only child of a znode that is named after its bookie. */
+    public static final String LEASES = "/headrace/bookie-leases";
+
+    /** The number of renewals that span half of a bookie's lease. */
+    private static final int SILENCE_RENEWALS = 5;
+
     private static final String WRITABLE = "/ledgers/available";
     private static final String READ_ONLY = WRITABLE + "/readonly";
     private static final String COOKIES = "/ledgers/cookies";
@@ -97,12 +106,39 @@ public final class BookKeeperMetadata implements AutoCloseable {
         return all;
     }
 
-    /** Returns the IDs of all registered bookies, including read-only ones. */
+    /**
+     * Returns the IDs of the registered bookies, including read-only ones, except those that have not returned from a power
+     * failure. ZooKeeper restarts all session timeouts when it starts, so their registrations outlast the restart of the others.
+     */
     public Set<String> runningBookies() throws KeeperException, InterruptedException {
         Set<String> running = children(WRITABLE);
         running.remove("readonly");
         running.addAll(readOnlyBookies());
+        running.removeAll(silentBookies(running));
         return running;
+    }
+
+    /**
+     * Returns the bookies that have not renewed their lease since another one started, half a lease ago or more. This compares
+     * transaction IDs, because the clocks of successive ZooKeeper leaders may differ.
+     */
+    private Set<String> silentBookies(Set<String> bookies) throws KeeperException, InterruptedException {
+        Map<String, Long> renewals = new HashMap<>();
+        long latestStart = 0;
+        for (String bookie : bookies) {
+            for (String holder : children(LEASES + "/" + bookie)) {
+                Stat lease = zooKeeper.exists(LEASES + "/" + bookie + "/" + holder, false);
+                if (lease != null) {
+                    renewals.put(bookie, lease.getMzxid());
+                    if (lease.getVersion() >= SILENCE_RENEWALS) {
+                        latestStart = Math.max(latestStart, lease.getCzxid());
+                    }
+                }
+            }
+        }
+        long threshold = latestStart;
+        renewals.values().removeIf(renewal -> renewal > threshold);
+        return renewals.keySet();
     }
 
     Set<String> readOnlyBookies() throws KeeperException, InterruptedException {

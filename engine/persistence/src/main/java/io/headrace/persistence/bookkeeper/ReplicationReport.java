@@ -105,6 +105,7 @@ public record ReplicationReport(
                 new TreeSet<>(),
                 new TreeSet<>(),
                 new TreeMap<>());
+        report.readOnly.retainAll(running);
         report.writable.removeAll(report.readOnly);
         Map<String, Set<Long>> unverified = new HashMap<>();
         Set<Long> unconfirmed = new HashSet<>();

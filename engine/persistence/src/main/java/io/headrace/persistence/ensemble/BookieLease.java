@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.persistence.bookkeeper.BookKeeperMetadata;
 import io.headrace.persistence.bookkeeper.ZooKeeperSession;
 import io.headrace.platform.DaemonThreads;
 import java.io.IOException;
@@ -40,7 +41,6 @@ import org.slf4j.LoggerFactory;
  */
 final class BookieLease implements ResponseGate.Lease, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieLease.class);
-    private static final String ROOT = "/headrace/bookie-leases";
     private static final int MIN_LEASE_MILLIS = 5_000;
     private static final int RENEWALS_PER_LEASE = 8;
     private static final long RETRY_MILLIS = 100;
@@ -75,7 +75,7 @@ final class BookieLease implements ResponseGate.Lease, AutoCloseable {
         int millis = (int) Math.max(MIN_LEASE_MILLIS, options.timeout().toMillis() / 2);
         this.options = options;
         this.bookie = bookie;
-        this.parent = ROOT + "/" + bookie;
+        this.parent = BookKeeperMetadata.LEASES + "/" + bookie;
         this.path = parent + "/" + incarnation;
         this.self = new LeaseHolder(options.advertised() + ":" + options.port(), lock, millis);
         this.onLoss = onLoss;

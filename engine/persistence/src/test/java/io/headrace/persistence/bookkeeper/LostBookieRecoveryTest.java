@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.bookkeeper;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -79,6 +81,25 @@ final class LostBookieRecoveryTest {
             assertThatThrownBy(() -> logs.read(log, 1, 2)).isInstanceOf(LogException.class);
             logs.read(log, 1, 2);
             logs.read(logs.open(store), 1, FRAMES);
+        }
+    }
+
+    /** The registration stands in for one that ZooKeeper has restored from its disk. */
+    @Test
+    void ignoresRegistrationOfBookieThatHasNotReturnedFromPowerFailure() throws Exception {
+        startBookie("first");
+        String survivor = onlyBookie();
+        String lost = "127.0.0.1:1";
+        register(lost);
+        try (BookKeeperMetadata metadata = BookKeeperMetadata.connect(LogOptions.of(zooKeeper.connectString()))) {
+            metadata.put(BookKeeperMetadata.LEASES + "/" + lost + "/incarnation", new byte[0]);
+            assertThat(metadata.runningBookies()).contains(lost);
+
+            startBookie("restarted");
+
+            Set<String> running =
+                    eventually("the lost bookie is ignored", metadata::runningBookies, ids -> !ids.contains(lost));
+            assertThat(running).hasSize(2).contains(survivor);
         }
     }
 
