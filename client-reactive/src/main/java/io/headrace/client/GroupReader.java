@@ -4,9 +4,11 @@ package io.headrace.client;
 import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.group.GroupConsumer;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -31,7 +33,7 @@ import java.util.function.Supplier;
  * {@link ReaderOptions#skipTruncated} suppresses the error for truncated events, but not for deleted streams. If all
  * streams have been deleted, readers fail with {@link NotFoundException}.
  *
- * <p>If a fully read stream is recreated, the next reader to join adds the new stream to the group.
+ * <p>If a fully read stream is recreated, a member adds the new stream to the group within seconds.
  */
 public final class GroupReader<T> {
 
@@ -42,6 +44,7 @@ public final class GroupReader<T> {
     private final ReaderOptions readerOptions;
     private final ConsumerOptions options;
     private final Consumer<Set<String>> assignmentListener;
+    private final Function<StreamName, Completable> authorizer;
 
     GroupReader(
             Supplier<LoopResources> resources,
@@ -50,7 +53,8 @@ public final class GroupReader<T> {
             Serializer<T> serializer,
             ReaderOptions readerOptions,
             ConsumerOptions options,
-            Consumer<Set<String>> assignmentListener) {
+            Consumer<Set<String>> assignmentListener,
+            Function<StreamName, Completable> authorizer) {
         this.resources = resources;
         this.group = group;
         this.name = name;
@@ -58,16 +62,19 @@ public final class GroupReader<T> {
         this.readerOptions = readerOptions;
         this.options = options;
         this.assignmentListener = assignmentListener;
+        this.authorizer = authorizer;
     }
 
     /** Returns a copy of this reader with the given options for fetching data. */
     public GroupReader<T> with(ReaderOptions newOptions) {
-        return new GroupReader<>(resources, group, name, serializer, newOptions, options, assignmentListener);
+        return new GroupReader<>(
+                resources, group, name, serializer, newOptions, options, assignmentListener, authorizer);
     }
 
     /** Returns a copy of this reader with the given options for sessions, concurrency and failures. */
     public GroupReader<T> with(ConsumerOptions newOptions) {
-        return new GroupReader<>(resources, group, name, serializer, readerOptions, newOptions, assignmentListener);
+        return new GroupReader<>(
+                resources, group, name, serializer, readerOptions, newOptions, assignmentListener, authorizer);
     }
 
     /**
@@ -76,7 +83,18 @@ public final class GroupReader<T> {
      * member may already own a removed segment, so use the listener to drop cached state, not to write it.
      */
     public GroupReader<T> withAssignmentListener(Consumer<Set<String>> listener) {
-        return new GroupReader<>(resources, group, name, serializer, readerOptions, options, listener);
+        return new GroupReader<>(resources, group, name, serializer, readerOptions, options, listener, authorizer);
+    }
+
+    /**
+     * Returns a copy of this reader that calls a function before it reads from a stream, for services that consume on behalf of
+     * users with fewer permissions. Any member can change the group's state, so checking the group's configuration is not enough.
+     *
+     * <p>The function runs on the client's event loop, and must not block. If its result fails for a stream of the group, the
+     * reader fails. If it fails with {@link RejectedException} for the stream of a replayed dead letter, only the replay waits.
+     */
+    public GroupReader<T> withAuthorizer(Function<StreamName, Completable> check) {
+        return new GroupReader<>(resources, group, name, serializer, readerOptions, options, assignmentListener, check);
     }
 
     /**
@@ -174,6 +192,11 @@ public final class GroupReader<T> {
                                 ReaderOptions.defaults(),
                                 ReadFrom.earliest(),
                                 null);
+                    }
+
+                    @Override
+                    public Completable authorize(StreamName stream) {
+                        return Completable.defer(() -> authorizer.apply(stream));
                     }
 
                     @Override

@@ -72,7 +72,8 @@ public final class ReaderGroup {
                 serializer,
                 ReaderOptions.defaults(),
                 ConsumerOptions.defaults(),
-                segments -> {});
+                segments -> {},
+                stream -> Completable.complete());
     }
 
     /** Emits the names of the current members. */

@@ -132,7 +132,7 @@ final class DeliveryDispatcher<T>
         this.options = options;
         this.consumer = consumer;
         this.failures = new FailureResolver(options, deadLetters, this);
-        this.replays = new ReplayTracker(replaySource, this);
+        this.replays = new ReplayTracker(replaySource, this, environment::nanoTime);
         this.crashes = new CrashGuard(environment, consumer.hasHandler);
         this.timeouts = new DeliveryTimer(environment, options, consumer.hasHandler, this::deliveries);
         this.committer = committer;
@@ -285,7 +285,7 @@ final class DeliveryDispatcher<T>
         boolean hasEndedCleanly = (isStopped && window.isFinished()) || isDrained(name);
         SegmentProgress progress =
                 offset < 0 ? SegmentProgress.NONE : window.progress(offset, maxEntries, crashes::failuresOf);
-        boolean isStalled = segment(name).isStalled && !progress.failures().isEmpty();
+        boolean isStalled = segment(name).isStalled && (!progress.failures().isEmpty() || replays.hasFailuresIn(name));
         return progress.withOwners(crashes.ownersOf(window, offset, hasEndedCleanly))
                 .withRole(isStalled ? Role.STALLED : Role.CURRENT);
     }

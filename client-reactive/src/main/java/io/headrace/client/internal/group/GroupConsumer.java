@@ -76,6 +76,15 @@ public final class GroupConsumer<T> {
 
         StreamTransactions transactions(StreamName stream);
 
+        /** See {@code GroupReader.withAuthorizer}. */
+        Completable authorize(StreamName stream);
+
+        /** Authorizes the stream of a segment. */
+        default Completable authorize(String segment) {
+            SegmentName name = SegmentName.parse(segment).orElseThrow();
+            return authorize(new StreamName(name.scope(), name.stream()));
+        }
+
         /** Reads one event with its metadata. */
         default Single<Event<ByteBuffer>> fetch(EventPointer event, ReaderOptions reading) {
             SegmentName segment = SegmentName.parse(event.segment()).orElseThrow();
@@ -288,7 +297,17 @@ public final class GroupConsumer<T> {
             sessionCount = count + 1;
             MemberId id = new MemberId(name, options.sessionTimeout(), firstSession + count);
             GroupSubscription<E, I> subscription = new GroupSubscription<>(
-                    resources, group, id, events, readerOptions, options, state, joinCheck, dispatchers, subscriber);
+                    resources,
+                    group,
+                    id,
+                    events,
+                    readerOptions,
+                    options,
+                    state,
+                    joinCheck,
+                    streams::authorize,
+                    dispatchers,
+                    subscriber);
             GroupSubscription<?, ?> previous = current;
             current = subscription;
             if (previous == null) {

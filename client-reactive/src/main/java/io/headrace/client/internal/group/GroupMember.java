@@ -58,7 +58,10 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         /** Called when a finished segment turns out to have been deleted. */
         void onSegmentDeleted(String segment, HeadraceException cause);
 
-        /** Called after each round with the member's segments. */
+        /** Called with the assigned segments before any of them is opened. A failure ends the membership. */
+        Future<?> authorize(Set<String> segments);
+
+        /** Called after each round with the segments that the member reads, including early successors. */
         void onAssignment(Set<String> segments);
 
         void onEndOfData();
@@ -303,6 +306,8 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         nextRoundNanos = OptionalLong.empty();
         Future.succeededFuture(environment.current())
                 .compose(this::writeChanges)
+                .compose(state ->
+                        listener.authorize(state.segmentsOf(id).keySet()).map(state))
                 .onComplete(this::endRound, this::fail);
     }
 
@@ -356,7 +361,14 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         if (update.state().checkpoints().nextFor(id).isEmpty()) {
             assignment.addChanges(update, now);
         }
-        if (commits || !update.isEmpty() || lease.needsHeartbeat(now)) {
+        // A replay command may be waiting for room in the state.
+        if (commits
+                || !update.isEmpty()
+                || lease.needsHeartbeat(now)
+                || dispatcher
+                        .replays()
+                        .filter(replays -> replays.hasFinished(state))
+                        .isPresent()) {
             addProgress(update, now);
         }
         return update.records();
@@ -441,7 +453,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
             // Nothing else signals that the member has room for another replayed event.
             requestRound(SessionMonitor.SUSPECT_INTERVAL);
         }
-        listener.onAssignment(state.segmentsOf(id).keySet());
+        listener.onAssignment(assignment.openSegments());
         boolean isFirst = actsForGroup(state);
         if (isFirst && publication.isComplete()) {
             publication = CheckpointPublisher.publish(environment, state).onFailure(this::fail);
@@ -537,6 +549,10 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     public Future<Void> commit(Map<String, Long> offsets, Collection<Replay> replays) {
         return write(environment::commit, state -> {
                     checkMembership(state);
+                    if (!replays.stream().allMatch(replay -> state.ends().containsKey(replay.marker()))) {
+                        throw new UnavailableException("reader " + memberId.name() + " must rejoin reader group "
+                                + group + ", because another member has finished one of its replayed events");
+                    }
                     GroupUpdate update = new GroupUpdate(state);
                     replayProgress(state, replays).ifPresent(update::add);
                     update.addAll(List.of(PassCheckpoint.commit(id, offsets, Map.of()), heartbeat(state, offsets)));

@@ -54,8 +54,11 @@ final class GroupResetter {
     /** How long members may take to release the other segments, before they are removed. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** @param copied the streams whose state is copied, as {@code scope/stream} */
-    private record Plan(GroupConfig config, InitialSegments initial, Set<String> copied) {}
+    /**
+     * @param kept the streams that keep their position, as {@code scope/stream}
+     * @param copied those of them whose state is copied, because their end cut is also unchanged
+     */
+    private record Plan(GroupConfig config, InitialSegments initial, Set<String> kept, Set<String> copied) {}
 
     private final LoopResources resources;
     private final StreamName group;
@@ -109,6 +112,7 @@ final class GroupResetter {
     private Future<Plan> plan(GroupState state, GroupConfig target, Predicate<StreamName> keepsPosition) {
         Map<String, StreamCut> confirmed = GroupView.confirmed(state);
         Map<StreamName, StreamCut> cuts = new HashMap<>();
+        Set<String> kept = new TreeSet<>();
         Set<String> copied = new TreeSet<>();
         List<Future<?>> lookups = new ArrayList<>();
         state.config().settings().streams().forEach((name, bounds) -> {
@@ -117,6 +121,7 @@ final class GroupResetter {
             if (next == null || !keepsPosition.test(stream)) {
                 return;
             }
+            kept.add(name);
             if (next.to().equals(bounds.to())) {
                 copied.add(name);
             } else if (bounds.to().isPresent() && confirmed.containsKey(name)) {
@@ -135,7 +140,7 @@ final class GroupResetter {
         });
         return Future.all(lookups).compose(all -> {
             GroupConfig config = new GroupConfig(target.settings().from(cuts), target.id(), target.generation());
-            return InitialSegments.of(resources, config).map(initial -> new Plan(config, initial, copied));
+            return InitialSegments.of(resources, config).map(initial -> new Plan(config, initial, kept, copied));
         });
     }
 
@@ -220,7 +225,10 @@ final class GroupResetter {
         }
         GroupState after = started;
         for (String stream : plan.copied) {
-            after = Replay.add(after.withPositionOf(before, stream), Replay.markersOf(before, stream));
+            after = after.withPositionOf(before, stream);
+        }
+        for (String stream : plan.kept) {
+            after = Replay.add(after, Replay.markersOf(before, stream));
         }
         if (!after.equals(started)) {
             records.add(new Replace(after.withCheckpoint(Map.of())));
@@ -235,11 +243,10 @@ final class GroupResetter {
                     if (stored.generation() <= state.config().generation()) {
                         return resume(state.config());
                     }
+                    Set<String> unmoved = streamsAtPosition(state, stored);
                     return InitialSegments.of(resources, stored)
                             .compose(
-                                    initial -> apply(
-                                            new Plan(stored, initial, streamsAtPosition(state, stored)),
-                                            stored.generation()),
+                                    initial -> apply(new Plan(stored, initial, unmoved, unmoved), stored.generation()),
                                     // A stream has been deleted since, which must not pause the others forever.
                                     cause -> cause instanceof NotFoundException
                                             ? resume(state.config())

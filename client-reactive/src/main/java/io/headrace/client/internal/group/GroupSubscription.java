@@ -17,14 +17,18 @@ import io.headrace.client.internal.loop.LoopSubscription;
 import io.headrace.client.internal.read.LaneScheduler;
 import io.headrace.client.internal.read.PositionLog;
 import io.headrace.client.internal.read.SegmentLane;
+import io.headrace.codecs.name.SegmentName;
+import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -63,6 +67,8 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     private final MemberId id;
     private final ConsumerState consumer;
     private final Consumer<GroupState> joinCheck;
+    private final Function<StreamName, Completable> authorizer;
+    private final Set<String> authorizedStreams = new HashSet<>();
     private final ServerGroupEnvironment environment;
     private final LaneScheduler<E> lanes;
     private final EventDispatcher<I> dispatcher;
@@ -96,6 +102,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
             ConsumerOptions options,
             ConsumerState consumer,
             Consumer<GroupState> joinCheck,
+            Function<StreamName, Completable> authorizer,
             DispatcherFactory<E, I> dispatchers,
             Subscriber<? super I> subscriber) {
         super(resources.loop(), subscriber);
@@ -105,6 +112,7 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
         this.id = id;
         this.consumer = consumer;
         this.joinCheck = joinCheck;
+        this.authorizer = authorizer;
         this.environment = new ServerGroupEnvironment(resources, group, id);
         PositionLog log = new PositionLog();
         this.lanes = new LaneScheduler<>(resources, serializer, readerOptions, log, this, this::onDataDeleted);
@@ -323,6 +331,16 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
     @Override
     public void onItemAvailable() {
         wake();
+    }
+
+    @Override
+    public Future<?> authorize(Set<String> segments) {
+        return Future.all(segments.stream()
+                .map(segment -> SegmentName.parse(segment).orElseThrow().scopedStream())
+                .filter(authorizedStreams::add)
+                .map(stream ->
+                        loop.toFuture(authorizer.apply(StreamName.of(stream)).toSingleDefault(stream)))
+                .toList());
     }
 
     @Override

@@ -98,6 +98,10 @@ final class MemberAssignment {
         state.unassigned().keySet().forEach(segment -> unassignedSinceNanos.putIfAbsent(segment, nanos));
     }
 
+    Set<String> openSegments() {
+        return Collections.unmodifiableSet(owned.keySet());
+    }
+
     private List<OwnedSegment> segments(Predicate<OwnedSegment> filter) {
         return owned.values().stream().filter(filter).toList();
     }
@@ -150,7 +154,7 @@ final class MemberAssignment {
         owned.put(name, segment);
         // An operator who moves the segment back expects all later events to be repeated.
         SegmentProgress progress =
-                offset < state.progressIn(name).offset() ? SegmentProgress.NONE : state.progressIn(name);
+                offset >= 0 && offset < state.progressIn(name).offset() ? SegmentProgress.NONE : state.progressIn(name);
         long end = state.ends().getOrDefault(name, Long.MAX_VALUE);
         dispatcher.open(name, state.position(name, offset), end, progress, predecessors, () -> {
             if (!segment.isReleasing) {

@@ -1,14 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.ClosedException;
 import io.headrace.client.Event;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.internal.group.DeliveryWindow.Entry;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -19,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +40,9 @@ final class ReplayTracker {
     /** Stands in for the range of a deleted segment, so that it does not hold up the replays of its stream. */
     private static final KeyRange ALL_KEYS = new KeyRange(0, 1);
 
+    /** The pause after a failed read, during which the member continues with its other events. */
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
     /** The dispatcher that delivers the events. */
     interface Dispatcher {
         Collection<String> openSegments();
@@ -51,6 +58,7 @@ final class ReplayTracker {
 
     private final ReplaySource source;
     private final Dispatcher dispatcher;
+    private final LongSupplier clock;
 
     /** The replays in the state of the last round, by marker. */
     private final Map<String, Replay> stored = new HashMap<>();
@@ -61,10 +69,13 @@ final class ReplayTracker {
     private @Nullable GroupState latest;
     private EventDispatcher.@Nullable Owner owner;
     private boolean isLoading;
+    private long loadAtNanos;
 
-    ReplayTracker(ReplaySource source, Dispatcher dispatcher) {
+    ReplayTracker(ReplaySource source, Dispatcher dispatcher, LongSupplier clock) {
         this.source = source;
         this.dispatcher = dispatcher;
+        this.clock = clock;
+        this.loadAtNanos = clock.getAsLong();
     }
 
     void start(EventDispatcher.Owner member) {
@@ -87,8 +98,37 @@ final class ReplayTracker {
         for (String marker : state.ends().keySet()) {
             stored.computeIfAbsent(marker, added -> Replay.parse(added).orElse(null));
         }
+        dropOrphans(state);
         loadNext();
         return !stored.isEmpty();
+    }
+
+    /** No member would ever own the keys of a stream that has been deleted, or finished by another kind of reader. */
+    private void dropOrphans(GroupState state) {
+        Map<StreamName, Boolean> isGone = new HashMap<>();
+        stored.forEach((marker, replay) -> {
+            if (isWaiting(marker)
+                    && isGone.computeIfAbsent(
+                            replay.origin(), origin -> state.segmentIds(origin).isEmpty())) {
+                LOG.warn(
+                        "Cannot replay dead letter {}: the group no longer reads {}", replay.letter(), replay.origin());
+                finish(replay);
+            }
+        });
+    }
+
+    /** Returns whether the state still lists a replay that this member has finished. */
+    boolean hasFinished(GroupState state) {
+        return finished.stream().anyMatch(state.ends()::containsKey);
+    }
+
+    /** Returns whether a segment must stay open for a replay that has failed, here or at a previous owner. */
+    boolean hasFailuresIn(String segment) {
+        return active.values().stream().anyMatch(entry -> entry.failures > 0 && entry.window.segment.equals(segment))
+                || stored.entrySet().stream()
+                        .anyMatch(entry -> isWaiting(entry.getKey())
+                                && latest().ends().getOrDefault(entry.getKey(), 0L) > 0
+                                && candidatesFor(latest(), entry.getValue()).contains(segment));
     }
 
     void onSegmentClosed(String segment) {
@@ -147,7 +187,7 @@ final class ReplayTracker {
 
     /** Loads one letter at a time, which keeps their order. */
     private void loadNext() {
-        if (isLoading || stored.isEmpty()) {
+        if (isLoading || stored.isEmpty() || clock.getAsLong() - loadAtNanos < 0) {
             return;
         }
         stored.entrySet().stream()
@@ -180,7 +220,20 @@ final class ReplayTracker {
                         owner().wakeMember();
                     }
                 },
-                owner()::fail);
+                cause -> onLoadFailed(replay, cause));
+    }
+
+    /** Failing instead would let one unreadable letter stop all of the group's consumers. */
+    private void onLoadFailed(Replay replay, Throwable cause) {
+        isLoading = false;
+        loadAtNanos = clock.getAsLong() + RETRY_DELAY.toNanos();
+        if (!(cause instanceof ClosedException)) {
+            LOG.warn(
+                    "Cannot read the replayed dead letter {}, retrying in {} s: {}",
+                    replay.letter(),
+                    RETRY_DELAY.toSeconds(),
+                    cause.getMessage());
+        }
     }
 
     /** The member's segments may have changed while the letter was being read. */

@@ -48,7 +48,7 @@ public record SegmentProgress(
     }
 
     boolean isEmpty() {
-        return processed.isEmpty() && failures.isEmpty() && owners == 0;
+        return processed.isEmpty() && failures.isEmpty() && owners == 0 && role != Role.STALLED;
     }
 
     SegmentProgress withOwners(int count) {
@@ -57,7 +57,8 @@ public record SegmentProgress(
     }
 
     SegmentProgress withRole(Role newRole) {
-        return isEmpty() ? NONE : new SegmentProgress(offset, processed, failures, owners, newRole);
+        SegmentProgress changed = new SegmentProgress(offset, processed, failures, owners, newRole);
+        return changed.isEmpty() ? NONE : changed;
     }
 
     boolean isProcessed(long eventOffset) {

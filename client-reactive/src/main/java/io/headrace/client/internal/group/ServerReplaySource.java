@@ -31,7 +31,9 @@ record ServerReplaySource(
         ReaderOptions limited = ReaderOptions.defaults().withMaxValueBytes(options.maxValueBytes());
         return resources
                 .loop()
-                .toFuture(streams.fetch(letter, limited).map(this::original))
+                .toFuture(streams.authorize(letter.segment())
+                        .andThen(streams.fetch(letter, limited))
+                        .map(this::original))
                 .recover(cause -> recover(letter, cause));
     }
 
@@ -43,10 +45,8 @@ record ServerReplaySource(
     }
 
     private Future<Optional<Event<ByteBuffer>>> recover(EventPointer letter, Throwable cause) {
-        if (cause instanceof RejectedException) {
-            return Future.failedFuture(new RejectedException(
-                    "cannot read the replayed dead letter " + letter + ": " + cause.getMessage(), cause));
-        } else if (cause instanceof UnavailableException
+        if (cause instanceof RejectedException
+                || cause instanceof UnavailableException
                 || cause instanceof ClosedException
                 || (cause instanceof DamagedDataException damage && damage.resumeOffset() < 0)) {
             return Future.failedFuture(cause);
@@ -55,12 +55,16 @@ record ServerReplaySource(
         return Future.succeededFuture(Optional.empty());
     }
 
+    /** A segment outlives the epoch that created it, and is then part of the oldest retained one. */
     @Override
     public Future<KeyRange> rangeOf(String segment) {
         SegmentName name = SegmentName.parse(segment).orElseThrow();
+        StreamName stream = new StreamName(name.scope(), name.stream());
         return resources
                 .streams()
-                .epochSegments(new StreamName(name.scope(), name.stream()), name.epoch())
+                .retainedEpoch(stream, name.epoch())
+                .compose(retained -> retained.map(Future::succeededFuture)
+                        .orElseGet(() -> resources.streams().epochSegments(stream, name.epoch())))
                 .map(segments -> segments.stream()
                         .filter(candidate -> candidate.id() == name.id())
                         .findFirst()

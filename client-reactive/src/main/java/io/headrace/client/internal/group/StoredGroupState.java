@@ -60,6 +60,8 @@ public record StoredGroupState(long snapshotOffset, long endOffset, Map<String, 
         Map<String, Long> highest = new TreeMap<>(state.unassigned());
         state.assigned().values().forEach(highest::putAll);
         state.future().keySet().forEach(segment -> highest.putIfAbsent(segment, 0L));
+        // Early successors are in no other part of the state.
+        state.progress().keySet().forEach(segment -> highest.putIfAbsent(segment, 0L));
         BiConsumer<String, Long> raise =
                 (segment, offset) -> highest.computeIfPresent(segment, (name, known) -> Math.max(known, offset));
         state.lastRead().forEach(raise);

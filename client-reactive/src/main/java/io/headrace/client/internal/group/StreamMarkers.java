@@ -3,6 +3,7 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
 import java.util.Collection;
@@ -69,8 +70,22 @@ final class StreamMarkers {
                 .of(stream)
                 .compose(identity -> newest.filter(identity::isFormerSegment).isPresent()
                         ? Future.succeededFuture(true)
-                        // Only a sealed stream can be finished.
-                        : resources.streams().currentSegments(stream).map(current -> !current.isEmpty()));
+                        : hasOpenSegment(resources, stream));
+    }
+
+    /** Only a sealed stream can be finished. While it is being sealed, the controller still lists its sealed segments. */
+    private static Future<Boolean> hasOpenSegment(LoopResources resources, StreamName stream) {
+        return resources
+                .streams()
+                .currentSegments(stream)
+                .compose(current -> current.isEmpty()
+                        ? Future.succeededFuture(false)
+                        : SegmentOperations.bounds(
+                                        resources,
+                                        SegmentOperations.nameOf(
+                                                stream, current.get(0).id()))
+                                .map(bounds -> bounds.filter(found -> !found.isSealed())
+                                        .isPresent()));
     }
 
     private static String marker(StreamName stream, long segmentId) {

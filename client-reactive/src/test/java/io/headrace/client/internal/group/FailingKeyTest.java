@@ -146,6 +146,42 @@ final class FailingKeyTest {
     }
 
     @Test
+    void continuesThroughMergeOfSegmentsWhoseReplaysFail() {
+        group = create(Mode.HANDLE, 2, ConsumerOptions.defaults());
+        List<Member> members = List.of(group.start("a"), group.start("b"));
+        group.clock.runUntil(() -> members.stream().allMatch(member -> member.segmentCount() == 1), LIMIT);
+        for (int key : List.of(0, LAST_KEY)) {
+            failing.add(group.stream.keys.size());
+            group.replay(key);
+        }
+        group.clock.runFor(Duration.ofSeconds(2));
+        group.stream.scale(0, true);
+        appendToAllKeys();
+
+        awaitOtherKeys();
+
+        failing.clear();
+        group.clock.runUntil(group::isAllProcessed, Duration.ofMinutes(1));
+        assertThat(group.duplicates).isZero();
+    }
+
+    @Test
+    void continuesWhileReplayedLetterIsUnreadable() {
+        group.mayReadLetters = false;
+        group.replay(0);
+        group.start("a");
+        group.clock.runFor(Duration.ofSeconds(2));
+        group.stream.scale(0, false);
+        appendToAllKeys();
+
+        awaitOtherKeys();
+
+        group.mayReadLetters = true;
+        group.clock.runUntil(group::isAllProcessed, LIMIT);
+        assertThat(group.failures).isEmpty();
+    }
+
+    @Test
     void repeatsNothingAfterRestartsAndCrashBehindSplit() {
         appendFailing(0);
         group.stream.scale(0, false);

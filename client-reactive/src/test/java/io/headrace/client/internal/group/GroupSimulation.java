@@ -12,6 +12,7 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.KeyRange;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
@@ -83,6 +84,8 @@ final class GroupSimulation {
     /** How long a delivery waits in the queue of the handler's thread. */
     LongSupplier queueMillis = () -> 0;
 
+    boolean mayReadLetters = true;
+
     int callCount;
     int duplicates;
     int maxConcurrency;
@@ -134,7 +137,9 @@ final class GroupSimulation {
 
         @Override
         public Future<Optional<Event<ByteBuffer>>> read(EventPointer letter) {
-            return server.call(process, () -> Optional.ofNullable(stream.letters.get(letter)));
+            return mayReadLetters
+                    ? server.call(process, () -> Optional.ofNullable(stream.letters.get(letter)))
+                    : Future.failedFuture(new RejectedException("permission denied"));
         }
 
         @Override
@@ -231,6 +236,7 @@ final class GroupSimulation {
         private final Runnable emitAll;
         private final CompositeDisposable calls = new CompositeDisposable();
         private final Set<Integer> busyKeys = new HashSet<>();
+        private Set<String> reportedSegments = Set.of();
         private int running;
         private boolean isTurnScheduled;
         private boolean isDone;
@@ -294,6 +300,7 @@ final class GroupSimulation {
         private void onDelivery(PendingDelivery<ByteBuffer> delivery) {
             assertThat(delivery.entries.get(0).window.size())
                     .isLessThanOrEqualTo(options.maxPendingEvents() + stream.letters.size());
+            assertThat(reportedSegments).contains(delivery.entries.get(0).window.segment);
             maxConcurrency = Math.max(maxConcurrency, ++running);
             Runnable ack = mode == Mode.TRANSFORM
                     ? () -> delivery.ack(List.of(StreamRecord.of(delivery.value())), Integer.BYTES)
@@ -425,7 +432,14 @@ final class GroupSimulation {
         }
 
         @Override
-        public void onAssignment(Set<String> segments) {}
+        public Future<?> authorize(Set<String> segments) {
+            return Future.succeededFuture();
+        }
+
+        @Override
+        public void onAssignment(Set<String> segments) {
+            reportedSegments = Set.copyOf(segments);
+        }
 
         @Override
         public void onEndOfData() {

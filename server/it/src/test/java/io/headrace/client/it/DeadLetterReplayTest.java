@@ -14,6 +14,8 @@ import io.headrace.client.HandlerException;
 import io.headrace.client.KeyRange;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration.Bounds;
+import io.headrace.client.RejectedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
@@ -24,6 +26,7 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
@@ -87,6 +90,34 @@ final class DeadLetterReplayTest extends GroupTestBase {
         group.reconfigure(fastConfig(orders).withMaxCheckpoints(7)).blockingAwait();
 
         assertReadOnceInOrder(30, SubscriberAwaiter.await(read(group, "r"), 30).values());
+    }
+
+    @Test
+    void keepsReplaysIfOnlyEndCutChanges() {
+        StreamName orders = records("orders", 1);
+        StreamName failed = records("failed", 1);
+        ReaderGroup group = createCheckpointingGroup("g", orders);
+        writeLetters(failed, orders, 3);
+        client.deadLetters(failed).replay(ReplayOptions.defaults()).blockingGet();
+        client.writer(orders, Serializers.utf8()).write("k", "last").blockingGet();
+
+        Bounds toTail =
+                new Bounds(Optional.empty(), Optional.of(admin.tail(orders).blockingGet()));
+        group.reconfigure(fastConfig(orders).withStream(orders, toTail)).blockingAwait();
+
+        assertThat(SubscriberAwaiter.await(read(group, "r"), 4).values()).contains("last", event(0), event(2));
+    }
+
+    @Test
+    void readsNothingFromUnauthorizedStream() {
+        StreamName orders = records("orders", 1);
+        client.writer(orders, Serializers.utf8()).write("k", "secret").blockingGet();
+        Flowable<?> deliveries = createCheckpointingGroup("g", orders)
+                .reader("r", Serializers.utf8())
+                .withAuthorizer(stream -> Completable.error(new RejectedException("denied " + stream)))
+                .deliveries();
+
+        assertThatThrownBy(deliveries::blockingFirst).hasMessage("denied " + orders);
     }
 
     @Test

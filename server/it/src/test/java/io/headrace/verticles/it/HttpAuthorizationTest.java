@@ -12,9 +12,13 @@ import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.headrace.bridge.protocol.SocketOp;
+import io.headrace.client.ClientOptions;
 import io.headrace.client.Credentials;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.EventPointer;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.StreamName;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.security.AccountEditor;
 import io.headrace.security.Level;
@@ -40,6 +44,7 @@ import io.vertx.core.http.WebSocketConnectOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemTrustOptions;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -285,6 +290,35 @@ final class HttpAuthorizationTest {
         assertThat(exchange(socket, deadLettering).getInteger("status")).isEqualTo(403);
         assertThat(exchange(socket, join.put("streams", List.of("s/t"))).getString("op"))
                 .isEqualTo("joined");
+    }
+
+    /** The member has no permits, so no delivery can trigger the check. Its policy could still copy the events to dead letters. */
+    @Test
+    void endsMembershipBeforeReadingStreamThatWasAddedToGroup() throws Exception {
+        createStream("t");
+        createStream("secret");
+        accounts.grant(READER, "prn::/scope:s", Level.READ);
+        accounts.grant(READER, "prn::/scope:s/reader-group:*", Level.READ_UPDATE);
+        create("/v1/scopes/s/readergroups", JsonObject.of("readerGroupName", "g", "streamList", List.of("s/t")));
+        awaitOk("/v1/scopes/s/readergroups/g/lag", READER);
+        WebSocket socket = socket(READER);
+        JsonObject join =
+                TestWebSocketPeer.message("join", "1").put("group", "s/g").put("permits", 0);
+        assertThat(exchange(socket, join).getString("op")).isEqualTo("joined");
+        Promise<String> next = Promise.promise();
+        socket.textMessageHandler(next::tryComplete);
+
+        try (HeadraceClient client = HeadraceClient.connect(
+                ClientOptions.of(URI.create(server.addresses().controller()))
+                        .withCredentials(Credentials.password("admin", admin))
+                        .withTrust(Path.of(server.addresses().securityFields().getString("trust"))))) {
+            client.readerGroups("s")
+                    .group("g")
+                    .reconfigure(ReaderGroupConfiguration.of(StreamName.of("s/t"), StreamName.of("s/secret")))
+                    .blockingAwait();
+        }
+
+        assertThat(new JsonObject(await(next.future())).getInteger("status")).isEqualTo(403);
     }
 
     @Test

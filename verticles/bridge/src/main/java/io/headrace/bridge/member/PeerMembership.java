@@ -12,22 +12,22 @@ import io.headrace.client.Event;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HandlerException;
 import io.headrace.client.ProcessingException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.formats.ProblemException;
 import io.netty.channel.Channel;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -48,15 +48,8 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
     /** How long a membership outlives its connection, unless its session timeout is shorter. */
     private static final long GRACE_MILLIS = 3_000;
 
-    /**
-     * @param message null if the event was replayed for another group
-     * @param streams the streams that the event comes from, which include the dead-letter stream of a replay
-     */
-    record EncodedEvent(
-            MemberPeer.@Nullable Outgoing message,
-            List<String> streams,
-            String deliveryId,
-            Delivery<byte[]> delivery) {}
+    /** @param message null if the event was replayed for another group */
+    record EncodedEvent(MemberPeer.@Nullable Outgoing message, String deliveryId, Delivery<byte[]> delivery) {}
 
     private final String id;
     private final String group;
@@ -75,9 +68,6 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
 
     /** Keyed by delivery ID, in delivery order. */
     private final Map<String, Delivery<byte[]>> unacknowledged = new LinkedHashMap<>();
-
-    /** Streams that have passed {@link #checkStream}. */
-    private final Set<String> checked = new HashSet<>();
 
     private long unacknowledgedBytes;
     private Runnable stopWatching = () -> {};
@@ -115,6 +105,18 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
                 delivery -> new EventFlow.Item<>(delivery.event(), event -> encode(delivery, event), delivery::ack)));
     }
 
+    /** Checks that the peer may read a stream, because the client has the node's permissions. Thread-safe. */
+    Completable authorize(StreamName stream) {
+        return Completable.create(result -> context.runOnContext(nothing -> {
+            try {
+                checkStream.accept(stream);
+                result.onComplete();
+            } catch (ProblemException denied) {
+                result.tryOnError(new RejectedException(String.valueOf(denied.getMessage()), denied));
+            }
+        }));
+    }
+
     private void onSilent() {
         if (peer.disconnectsOnCrash()) {
             // The deliveries may never have arrived, so they must not count as attempts.
@@ -140,16 +142,12 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
                                 .orElse(group)
                                 .equals(group));
         String stream = streamOf(own.orElse(fetched).pointer());
-        List<String> streams = delivery.deadLetter()
-                .map(letter -> List.of(streamOf(letter), stream))
-                .orElseGet(() -> List.of(stream));
         String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
         JsonObject message = PeerMessage.response("event", id)
                 .put("stream", stream)
                 .put(PeerMessage.DELIVERY, deliveryId)
                 .put("attempt", delivery.attempt());
-        return new EncodedEvent(
-                own.map(event -> peer.encode(message, event)).orElse(null), streams, deliveryId, delivery);
+        return new EncodedEvent(own.map(event -> peer.encode(message, event)).orElse(null), deliveryId, delivery);
     }
 
     public void permit(long count) {
@@ -278,17 +276,6 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
         if (isDisconnected) {
             return Future.succeededFuture();
         }
-        // Authorize each stream: the gateway reads with its own credentials, and any member can modify the group state.
-        for (String stream : event.streams) {
-            try {
-                if (checked.add(stream)) {
-                    checkStream.accept(StreamName.of(stream));
-                }
-            } catch (ProblemException | IllegalArgumentException e) {
-                onFailure(e);
-                return Future.succeededFuture();
-            }
-        }
         MemberPeer.Outgoing message = event.message;
         if (message == null) {
             event.delivery.ack();
@@ -330,7 +317,9 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
 
     /** Restates the client's remedies in terms of the WebSocket protocol. */
     private static Throwable toProblem(Throwable cause) {
-        if (cause instanceof TruncatedException) {
+        if (cause instanceof RejectedException && cause.getCause() instanceof ProblemException denied) {
+            return denied;
+        } else if (cause instanceof TruncatedException) {
             return new ProblemException(
                     410, cause.getMessage() + "; join again to resume at the oldest available event");
         } else if (cause instanceof ClosedException closed && closed.isReplaced()) {

@@ -120,7 +120,12 @@ public final class PeerMembershipManager {
         ReaderOptions readerOptions = EventFlow.readerOptions(batchBytes)
                 .withSegmentListener(segments -> context.runOnContext(
                         nothing -> resize(member, memory, bufferBytes + PeerLimits.tailReaderBytes(segments))));
-        member.join(groupReader.with(readerOptions).deliveries(), permits);
+        member.join(
+                groupReader
+                        .with(readerOptions)
+                        .withAuthorizer(member::authorize)
+                        .deliveries(),
+                permits);
         return member;
     }
 

@@ -30,7 +30,6 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.junit5.VertxExtension;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -226,14 +225,14 @@ final class SocketMembershipTest {
         assertThat(error).hasMessageContaining("was truncated").hasMessageContaining("join again");
     }
 
-    /** Simulates a stream being added to the group after the peer has joined. */
     @Test
-    void leavesGroupOnEventFromUnauthorizedStream() throws Exception {
-        Event<byte[]> foreign = new Event<>(new byte[0], new EventPointer("s/b/0.#epoch.0", 0, 8), event(2)::position);
-        join(Flowable.just(event(1), foreign, foreign).concatWith(Flowable.never()));
+    void reportsDeniedStreamWithItsOwnStatus() throws Exception {
+        PeerMembership authorizer = join(Flowable.never());
+        authorizer.authorize(StreamName.of("s/a")).blockingAwait();
+
+        join(authorizer.authorize(StreamName.of("s/b")).toFlowable());
+
         assertThat(next(peer.errors).status()).isEqualTo(403);
-        assertThat(onLoop(() -> List.copyOf(peer.errors))).isEmpty();
-        assertThat(peer.events).extracting(event -> event.getString("stream")).containsExactly("s/a");
     }
 
     private static Event<byte[]> event(int number) {
