@@ -53,7 +53,7 @@ public final class ConsumerBenchmark {
         client.administration().createScope(SCOPE).blockingGet();
         fill("small", StreamFormat.VALUES, SMALL_EVENTS);
         fill("keyed", StreamFormat.RECORDS, KEYED_EVENTS);
-        client.administration().createStream(stream("live"), StreamConfiguration.fixed(4)).blockingGet();
+        client.administration().createStream(stream("live"), StreamConfiguration.fixed(4).withFormat(StreamFormat.VALUES)).blockingGet();
     }
 
     private static void fill(String name, StreamFormat format, int events) {

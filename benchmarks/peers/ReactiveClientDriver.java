@@ -1,5 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
+import io.headrace.client.StreamFormat;
 import io.headrace.benchmarks.BenchmarkDriver;
 import io.headrace.benchmarks.BenchmarkRunner;
 import io.headrace.client.Administration;
@@ -85,7 +86,7 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
         reading.clear();
         stream = new StreamName(SCOPE, name);
         Administration administration = client.administration();
-        administration.createStream(stream, StreamConfiguration.fixed(segments)).blockingGet();
+        administration.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES)).blockingGet();
     }
 
     @Override
@@ -93,7 +94,7 @@ public final class ReactiveClientDriver implements BenchmarkDriver {
         reading.clear();
         stream = new StreamName(SCOPE, name);
         StreamConfiguration configuration =
-                StreamConfiguration.fixed(segments).withRetention(new RetentionPolicy.BySize(bytes));
+                StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES).withRetention(new RetentionPolicy.BySize(bytes));
         client.administration().createStream(stream, configuration).blockingGet();
     }
 

@@ -1,5 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 
+import io.headrace.client.StreamFormat;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
@@ -86,7 +87,7 @@ public final class StartupBenchmark implements AutoCloseable {
         try (StartupBenchmark run = new StartupBenchmark(data, "java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-cp",
                 System.getProperty("java.class.path"), "io.headrace.server.launch.Main", "standalone")) {
             run.client.administration().createScope(SCOPE).blockingGet();
-            STREAMS.forEach(stream -> run.client.administration().createStream(stream, StreamConfiguration.fixed(1)).blockingGet());
+            STREAMS.forEach(stream -> run.client.administration().createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)).blockingGet());
             for (int written = 0; written < files; written += FILES_PER_STEP) {
                 run.append(STREAMS, FILES_PER_STEP);
                 // The journal's cleaner cannot keep up with hundreds of rollovers per second.

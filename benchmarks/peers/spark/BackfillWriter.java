@@ -1,4 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+import io.headrace.client.StreamFormat;
 import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -31,7 +32,7 @@ public class BackfillWriter {
     private static void fill(HeadraceClient client, String name, int events, double[][] scalings) {
         Administration admin = client.administration();
         StreamName stream = new StreamName("bench", name);
-        admin.createStream(stream, StreamConfiguration.fixed(1)).blockingGet();
+        admin.createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)).blockingGet();
         for (double[] bounds : scalings) {
             Set<Long> replaced = admin.currentSegments(stream).blockingGet().stream()
                     .filter(segment -> segment.low() >= bounds[0] && segment.high() <= bounds[bounds.length - 1])

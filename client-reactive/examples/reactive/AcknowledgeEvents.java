@@ -6,7 +6,6 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
-import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.core.Flowable;
 import java.net.URI;
@@ -29,7 +28,7 @@ public class AcknowledgeEvents {
         URI controller = URI.create(args.length > 0 ? args[0] : "tcp://127.0.0.1:9090");
         String scope = "example-" + System.currentTimeMillis();
         StreamName orders = new StreamName(scope, "orders");
-        StreamConfiguration records = StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS);
+        StreamConfiguration records = StreamConfiguration.fixed(1);
         try (HeadraceClient client = HeadraceClient.connect(controller)) {
             client.administration().createScope(scope).blockingGet();
             client.administration().createStream(orders, records).blockingGet();

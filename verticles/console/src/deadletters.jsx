@@ -2,6 +2,7 @@
 
 // Lists and replays the pending dead letters of a stream.
 
+import { useState } from 'preact/hooks'
 import { Commands, Empty, Field, Form, Link, Loader, Table } from './components.jsx'
 import { usePolling } from './polling.js'
 import { get, post, streamPath } from './server.js'
@@ -57,7 +58,12 @@ export function PendingDeadLetters({ stream }) {
 export function DeadLetters({ scope, name }) {
   const path = `${streamPath(scope, name)}/dead-letters`
   const full = `${scope}/${name}`
-  const result = usePolling(() => get(path), [full], 10_000)
+  const [after, setAfter] = useState('')
+  const result = usePolling(
+    () => get(after ? `${path}?${new URLSearchParams({ after })}` : path),
+    [full, after],
+    10_000
+  )
   const resolve = async (action, event) => {
     await post(`${path}/${action}`, { letter: event.pointer })
     result.refresh()
@@ -70,6 +76,7 @@ export function DeadLetters({ scope, name }) {
       })
       return `Replayed ${plural(replayed, 'event')}${skipped > 0 ? ` and skipped ${skipped}` : ''}.${isComplete ? '' : ' Replay again to continue.'}`
     } finally {
+      setAfter('')
       result.refresh()
     }
   }
@@ -78,8 +85,13 @@ export function DeadLetters({ scope, name }) {
       <Loader result={result}>
         {({ events, isComplete }) => (
           <>
+            {after && (
+              <button type="button" onClick={() => setAfter('')}>
+                First page
+              </button>
+            )}
             {events.length === 0 ? (
-              <Empty title="No pending dead letters">
+              <Empty title={after ? 'No more dead letters' : 'No pending dead letters'}>
                 <p>Consumers with a dead-letter policy for this stream add the events that they cannot process.</p>
               </Empty>
             ) : (
@@ -90,9 +102,9 @@ export function DeadLetters({ scope, name }) {
                   rows={events.map(event => row(event, resolve))}
                 />
                 {!isComplete && (
-                  <p class="quiet">
-                    Showing the first {events.length}. Replay or discard them to see more, or list all with the CLI.
-                  </p>
+                  <button type="button" onClick={() => setAfter(events.at(-1).pointer)}>
+                    Next page
+                  </button>
                 )}
               </>
             )}

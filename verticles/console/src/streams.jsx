@@ -137,9 +137,13 @@ function Create({ scope }) {
           pattern="[A-Za-z0-9.\-]+"
           title="Letters, digits, dots and hyphens"
         />
-        <Field label="Format" name="format" hint="Records also store a key, time and headers. Cannot be changed later.">
-          <option value="VALUES">values</option>
+        <Field
+          label="Format"
+          name="format"
+          hint="Records also store a key, time and headers. Plain Pravega readers need values. Cannot be changed later."
+        >
           <option value="RECORDS">records</option>
+          <option value="VALUES">values</option>
         </Field>
         <SettingsFields />
       </Form>

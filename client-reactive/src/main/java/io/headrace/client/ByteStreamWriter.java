@@ -15,7 +15,8 @@ import java.nio.ByteBuffer;
 import org.reactivestreams.Publisher;
 
 /**
- * Writes to a byte stream, a single-segment stream that holds raw bytes instead of events. Bytes are stored exactly
+ * Writes to a byte stream, a single-segment stream with the format {@link StreamFormat#VALUES}
+ * that holds raw bytes instead of events. Bytes are stored exactly
  * once and in subscription order, even across connection losses and server restarts. Data from other writers may be
  * interleaved between buffers. Thread-safe.
  *

@@ -20,7 +20,7 @@ public final class StreamConfiguration {
     private final Set<String> tags;
     private final Duration timestampTimeout;
     private final long rolloverBytes;
-    private final StreamFormat format;
+    private final @Nullable StreamFormat format;
 
     private StreamConfiguration(
             ScalingPolicy scaling,
@@ -28,7 +28,7 @@ public final class StreamConfiguration {
             Set<String> tags,
             Duration timestampTimeout,
             long rolloverBytes,
-            StreamFormat format) {
+            @Nullable StreamFormat format) {
 
         this.scaling = scaling;
         this.retention = retention;
@@ -72,9 +72,17 @@ public final class StreamConfiguration {
         return rolloverBytes;
     }
 
-    /** Returns what is stored for each event; fixed when the stream is created. */
+    /** Returns what is stored for each event, which is fixed when the stream is created. The default is records. */
     public StreamFormat format() {
-        return format;
+        return format == null ? StreamFormat.RECORDS : format;
+    }
+
+    /**
+     * Returns whether the format was chosen with {@link #withFormat} or read from a server. If not, an update keeps the stream's
+     * format, and a server that cannot store records creates a stream of values. Not compared by {@link #equals}.
+     */
+    public boolean hasExplicitFormat() {
+        return format != null;
     }
 
     /**
@@ -88,8 +96,7 @@ public final class StreamConfiguration {
 
     /** Returns a configuration with the given scaling policy, unlimited retention and no tags. */
     public static StreamConfiguration of(ScalingPolicy scaling) {
-        return new StreamConfiguration(
-                scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0, StreamFormat.VALUES);
+        return new StreamConfiguration(scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0, null);
     }
 
     /** Returns a copy with the given scaling policy. */
@@ -135,18 +142,18 @@ public final class StreamConfiguration {
                 && tags.equals(that.tags)
                 && timestampTimeout.equals(that.timestampTimeout)
                 && rolloverBytes == that.rolloverBytes
-                && format == that.format;
+                && format() == that.format();
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(scaling, retention, tags, timestampTimeout, rolloverBytes, format);
+        return Objects.hash(scaling, retention, tags, timestampTimeout, rolloverBytes, format());
     }
 
     @Override
     public String toString() {
         return "StreamConfiguration[scaling=" + scaling + ", retention=" + retention + ", tags=" + tags
-                + ", timestampTimeout=" + timestampTimeout + ", rolloverBytes=" + rolloverBytes + ", format=" + format
+                + ", timestampTimeout=" + timestampTimeout + ", rolloverBytes=" + rolloverBytes + ", format=" + format()
                 + "]";
     }
 }

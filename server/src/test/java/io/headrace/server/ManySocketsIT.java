@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.node.Endpoint;
@@ -163,7 +164,7 @@ final class ManySocketsIT {
                     .blockingAwait();
             for (StreamName stream : List.of(IDLE_STREAM, BUSY_STREAM)) {
                 client.administration()
-                        .createStream(stream, StreamConfiguration.fixed(1))
+                        .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                         .ignoreElement()
                         .blockingAwait();
             }

@@ -18,6 +18,7 @@ import io.headrace.client.RetentionPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.Transaction;
@@ -141,7 +142,7 @@ final class MirroredStreamTest {
 
     @Test
     void continuesFromSourceOffsetsAfterRelease() throws Exception {
-        StreamConfiguration settings = StreamConfiguration.fixed(1);
+        StreamConfiguration settings = StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES);
         assertThat(call(calls -> calls.begin(STREAM, settings, List.of(FIRST, SPLIT))))
                 .isEqualTo(new State(Optional.of(MIRROR), 1));
         call(calls -> calls.truncate(new StreamCut(STREAM, Map.of(LOW, START, HIGH, 0L))));
@@ -208,7 +209,11 @@ final class MirroredStreamTest {
                     .upper()
                     .isPresent();
         });
-        admin.updateStream(STREAM, StreamConfiguration.fixed(3).withRetention(new RetentionPolicy.BySize(1)))
+        admin.updateStream(
+                        STREAM,
+                        StreamConfiguration.fixed(3)
+                                .withFormat(StreamFormat.VALUES)
+                                .withRetention(new RetentionPolicy.BySize(1)))
                 .blockingAwait();
         eventually(() -> {
             writer.write("k", "last").ignoreElement().blockingAwait();

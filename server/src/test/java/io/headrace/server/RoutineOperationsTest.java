@@ -11,6 +11,7 @@ import io.headrace.client.KeyValueTable;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.TableConfiguration;
@@ -288,7 +289,7 @@ final class RoutineOperationsTest {
         }
 
         private EventWriter<String> createStream(StreamName name) {
-            await(admin.createStream(name, StreamConfiguration.fixed(1)));
+            await(admin.createStream(name, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)));
             return client.writer(name, Serializers.utf8());
         }
 

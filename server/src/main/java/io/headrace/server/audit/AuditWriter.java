@@ -7,6 +7,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.codecs.name.Names;
@@ -138,8 +139,9 @@ public final class AuditWriter implements AutoCloseable {
     private void writeToStream() {
         EventWriter<String> writer = stream;
         if (writer == null) {
-            StreamConfiguration configuration =
-                    StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.BySize(MAX_STREAM_BYTES));
+            StreamConfiguration configuration = StreamConfiguration.fixed(1)
+                    .withFormat(StreamFormat.VALUES)
+                    .withRetention(new RetentionPolicy.BySize(MAX_STREAM_BYTES));
             var unused =
                     client.administration().createStream(STREAM, configuration).blockingGet();
             writer = client.writer(STREAM, Serializers.utf8());

@@ -106,7 +106,7 @@ abstract class CommandTest {
     String createStream(String name, int segments, String... lines) {
         String stream = scope + "/" + name;
         ok("scope create --if-absent " + scope);
-        ok("stream create " + stream + " --segments " + segments);
+        ok("stream create " + stream + " --format values --segments " + segments);
         if (lines.length > 0) {
             ok(String.join("\n", lines) + "\n", "write", stream);
         }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
@@ -73,9 +74,11 @@ final class ClusterTraffic implements AutoCloseable {
         administration
                 .createScope(EVENTS.scope())
                 .ignoreElement()
-                .andThen(administration.createStream(EVENTS, StreamConfiguration.fixed(6)))
+                .andThen(administration.createStream(
+                        EVENTS, StreamConfiguration.fixed(6).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
-                .andThen(administration.createStream(COMMITS, StreamConfiguration.fixed(3)))
+                .andThen(administration.createStream(
+                        COMMITS, StreamConfiguration.fixed(3).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .andThen(administration.createTable(TABLE, TableConfiguration.of(2, TableWorkload.KEY_BYTES)))
                 .ignoreElement()

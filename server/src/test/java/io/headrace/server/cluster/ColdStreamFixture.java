@@ -8,6 +8,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.server.StoredText;
 import io.headrace.server.cluster.EventClient.ReadResult;
@@ -54,7 +55,7 @@ final class ColdStreamFixture {
         for (int i = 0; i < count; i++) {
             StreamName stream = new StreamName("cold", "stream" + i);
             administration
-                    .createStream(stream, StreamConfiguration.fixed(1))
+                    .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                     .ignoreElement()
                     .blockingAwait();
             EventWriter<String> writer = client.writer(stream, Serializers.utf8());

@@ -7,6 +7,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -52,7 +53,8 @@ final class ConstantRateWriter implements AutoCloseable {
         administration
                 .createScope(stream.scope())
                 .ignoreElement()
-                .andThen(administration.createStream(stream, StreamConfiguration.fixed(SEGMENTS)))
+                .andThen(administration.createStream(
+                        stream, StreamConfiguration.fixed(SEGMENTS).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .blockingAwait();
         ConstantRateWriter instance = new ConstantRateWriter(client, stream, bytes, perSecond);

@@ -9,6 +9,7 @@ import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
@@ -87,7 +88,7 @@ final class DefaultClusterIT {
     private static List<String> writeLargeEvents(HeadraceClient client) {
         client.administration().createScope(TIERED.scope()).ignoreElement().blockingAwait();
         client.administration()
-                .createStream(TIERED, StreamConfiguration.fixed(TIERED_SEGMENTS))
+                .createStream(TIERED, StreamConfiguration.fixed(TIERED_SEGMENTS).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         var writer = client.writer(TIERED, Serializers.utf8());

@@ -10,6 +10,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.name.Slots;
@@ -54,8 +55,9 @@ final class ManyStreamsIT {
     private static final int PROGRESS_INTERVAL = 50_000;
     private static final String SCOPE = "devices";
     private static final String JAVA_OPTIONS = "-Xmx1g";
-    private static final StreamConfiguration CONFIGURATION =
-            StreamConfiguration.fixed(1).withRetention(new RetentionPolicy.ByTime(Duration.ofDays(30)));
+    private static final StreamConfiguration CONFIGURATION = StreamConfiguration.fixed(1)
+            .withFormat(StreamFormat.VALUES)
+            .withRetention(new RetentionPolicy.ByTime(Duration.ofDays(30)));
 
     /** Keeps the process logs if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -7,6 +7,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.server.cli.WikipediaSample;
@@ -96,7 +97,10 @@ public final class AwsUsageBenchmark {
                 .toList();
         Flowable.fromIterable(names)
                 .flatMapSingle(
-                        name -> client.administration().createStream(name, StreamConfiguration.fixed(1)), false, 32)
+                        name -> client.administration()
+                                .createStream(name, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)),
+                        false,
+                        32)
                 .ignoreElements()
                 .blockingAwait();
         names.forEach(name -> writers.add(client.writer(name, Serializers.bytes())));

@@ -30,12 +30,18 @@ final class ScopeSettingsJson {
         return streams == null ? json : json.put(CREATE_ON_APPEND, StreamJson.asRequest(streams));
     }
 
+    /** Unlike Pravega's request to create a stream, these settings default to records. */
+    private static StreamConfiguration readStreams(JsonBody body) {
+        StreamConfiguration streams = StreamJson.read(body.allowOnly(StreamJson.FIELDS));
+        return body.has(StreamJson.FORMAT) ? streams : streams.withRecords(true);
+    }
+
     /** @throws ProblemException with status 400 if a field is invalid */
     static ScopeConfiguration read(JsonBody body) {
         JsonBody streams = body.allowOnly(Set.of(CREATE_ON_APPEND, DELETE_EMPTY, MAX_STREAMS, STREAMS))
                 .object(CREATE_ON_APPEND);
         return new ScopeConfiguration(
-                streams == null ? null : StreamJson.read(streams.allowOnly(StreamJson.FIELDS)),
+                streams == null ? null : readStreams(streams),
                 body.number(DELETE_EMPTY, 0, Long.MAX_VALUE),
                 body.number(MAX_STREAMS, 0, Long.MAX_VALUE));
     }

@@ -61,7 +61,8 @@ final class StreamJson {
 
     /** Returns a configuration in the form that {@link #read} accepts. */
     static JsonObject asRequest(StreamConfiguration configuration) {
-        return addSettings(new JsonObject(), configuration, "streamTags");
+        return addSettings(new JsonObject(), configuration, "streamTags")
+                .put(FORMAT, (configuration.storesRecords() ? Format.RECORDS : Format.VALUES).name());
     }
 
     private static JsonObject addSettings(JsonObject json, StreamConfiguration configuration, String tagsField) {
@@ -71,7 +72,7 @@ final class StreamJson {
             json.put("retentionPolicy", retention(retention));
         }
         if (configuration.storesRecords()) {
-            // The default is omitted, so that other streams look exactly as they do in Pravega.
+            // Otherwise the field is omitted, so that streams of values look exactly as they do in Pravega.
             json.put(FORMAT, Format.RECORDS.name());
         }
         return json.put(tagsField, new JsonArray(List.copyOf(configuration.tags())))

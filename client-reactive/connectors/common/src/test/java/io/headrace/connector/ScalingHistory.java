@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.connector;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -54,7 +55,7 @@ public final class ScalingHistory {
         admin.createScope(scope).ignoreElement().blockingAwait();
         for (StreamName stream : streams) {
             // The initial segment count is also the minimum.
-            admin.createStream(stream, StreamConfiguration.fixed(1))
+            admin.createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                     .ignoreElement()
                     .blockingAwait();
             replace(stream, admin.currentSegments(stream).blockingGet(), 2 + random.nextInt(3));

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -165,7 +166,7 @@ abstract class FlinkSourceTestBase {
 
     StreamName createStream(String name, int segments) {
         StreamName stream = new StreamName(scope, name);
-        admin.createStream(stream, StreamConfiguration.fixed(1)).ignoreElement().blockingAwait();
+        admin.createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)).ignoreElement().blockingAwait();
         if (segments > 1) {
             scale(stream, segments);
         }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +47,7 @@ final class KeyedStreamFixture {
     static void create(HeadraceClient client, StreamName stream) {
         client.administration()
                 .createScope(stream.scope())
-                .flatMap(created -> client.administration().createStream(stream, StreamConfiguration.fixed(1)))
+                .flatMap(created -> client.administration().createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .blockingAwait();
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -144,7 +145,7 @@ final class LargeStreamIT {
         StreamName stream = StreamName.of("shop/large");
         client.administration().createScope("shop").ignoreElement().blockingAwait();
         client.administration()
-                .createStream(stream, StreamConfiguration.fixed(SEGMENTS))
+                .createStream(stream, StreamConfiguration.fixed(SEGMENTS).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         return stream;

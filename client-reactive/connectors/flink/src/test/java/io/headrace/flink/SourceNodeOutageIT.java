@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -90,7 +91,7 @@ final class SourceNodeOutageIT {
     private static Map<Long, List<String>> write(HeadraceClient client, StreamName stream) {
         Administration admin = client.administration();
         admin.createScope("shop").ignoreElement().blockingAwait();
-        admin.createStream(stream, StreamConfiguration.fixed(SEGMENTS))
+        admin.createStream(stream, StreamConfiguration.fixed(SEGMENTS).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         client.writer(stream, Serializers.utf8())

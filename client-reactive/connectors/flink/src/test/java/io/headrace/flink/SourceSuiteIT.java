@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import io.headrace.client.StreamFormat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
@@ -105,7 +106,7 @@ final class SourceSuiteIT extends SourceTestSuiteBase<String> {
         public ExternalSystemSplitDataWriter<String> createSourceSplitDataWriter(TestingSourceSettings settings) {
             StreamName stream = new StreamName(name, "stream" + streams++);
             client.administration()
-                    .createStream(stream, StreamConfiguration.fixed(1))
+                    .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                     .ignoreElement()
                     .blockingAwait();
             return new ExternalSystemSplitDataWriter<>() {

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import io.headrace.client.StreamFormat;
 import io.headrace.client.Administration;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
@@ -58,7 +59,7 @@ abstract class SparkTest {
         StreamName stream = new StreamName("shop", name);
         ADMIN.createScope(stream.scope())
                 .ignoreElement()
-                .andThen(ADMIN.createStream(stream, StreamConfiguration.fixed(segments)))
+                .andThen(ADMIN.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .blockingAwait();
         return stream;

@@ -84,13 +84,15 @@ public final class AdminCalls {
     }
 
     public Future<Void> update(StreamName stream, StreamConfiguration settings) {
-        return callUpdate("updateStream", StreamConfigConverter.toProto(stream, settings), stream)
+        // To a server, the format values means "unchanged", because the Pravega client sends none.
+        StreamConfiguration sent = settings.hasExplicitFormat() ? settings : settings.withFormat(StreamFormat.VALUES);
+        return callUpdate("updateStream", StreamConfigConverter.toProto(stream, sent), stream)
                 .compose(updated -> checkFormat(stream, settings));
     }
 
     /** Detects a server that has ignored the format, as Pravega and earlier versions do. */
     public Future<Void> checkFormat(StreamName stream, StreamConfiguration settings) {
-        if (settings.format() == StreamFormat.VALUES) {
+        if (!settings.hasExplicitFormat() || settings.format() == StreamFormat.VALUES) {
             return Future.succeededFuture();
         }
         return new StreamMetadataCalls(controller)

@@ -8,6 +8,7 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.server.cli.session.CommandSession;
@@ -157,7 +158,8 @@ final class BenchCommands {
         boolean createdScope =
                 session.administration().createScope(stream.scope()).blockingGet();
         session.administration()
-                .createStream(stream, StreamConfiguration.fixed(options.segments))
+                .createStream(
+                        stream, StreamConfiguration.fixed(options.segments).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         // The shutdown hook and the finally block share one deletion: the first starts it, the other waits for it.

@@ -78,7 +78,7 @@ final class StreamConfigOptions {
             names = "--format",
             paramLabel = "values|records",
             description =
-                    "With records, the stream stores a key, timestamp and headers with each event. Cannot be changed after the stream is created. Default: values.")
+                    "With records, the stream stores a key, timestamp and headers with each event. Cannot be changed after the stream is created. Default: records. Plain Pravega readers and byte streams need values.")
     @Nullable
     StreamFormat format;
 

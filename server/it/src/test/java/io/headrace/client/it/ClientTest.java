@@ -9,6 +9,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializer;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.server.TestServer;
 import io.vertx.core.json.JsonObject;
@@ -129,7 +130,7 @@ abstract class ClientTest {
     /** Creates a stream in the test's scope. */
     StreamName stream(String name, int segments) {
         StreamName stream = new StreamName(scope, name);
-        admin.createStream(stream, StreamConfiguration.fixed(segments))
+        admin.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         return stream;

@@ -17,6 +17,7 @@ import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.UnavailableException;
@@ -103,7 +104,7 @@ final class ReconnectTest {
     private static StreamName stream(String name, int segments) {
         StreamName stream = new StreamName(SCOPE, name);
         Administration admin = client.administration();
-        admin.createStream(stream, StreamConfiguration.fixed(segments))
+        admin.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         return stream;

@@ -279,6 +279,19 @@ final class RecordsTest extends ClientTest {
     }
 
     @Test
+    void createsRecordsByDefaultButKeepsFormatInUpdates() {
+        StreamName values = stream("values", 1);
+        StreamName created = new StreamName(values.scope(), "default");
+
+        admin.createStream(created, StreamConfiguration.fixed(1)).blockingGet();
+        admin.updateStream(values, StreamConfiguration.fixed(2)).blockingAwait();
+
+        assertThat(admin.configuration(created).blockingGet().format()).isEqualTo(StreamFormat.RECORDS);
+        assertThat(admin.configuration(values).blockingGet())
+                .isEqualTo(StreamConfiguration.fixed(2).withFormat(StreamFormat.VALUES));
+    }
+
+    @Test
     void neverChangesFormatOrRemovesWholeEventsTag() {
         StreamName records = recordStream(1);
         admin.updateStream(records, StreamConfiguration.fixed(1).withTags("tag"))

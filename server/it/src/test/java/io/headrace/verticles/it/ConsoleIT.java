@@ -364,6 +364,32 @@ final class ConsoleIT {
     }
 
     @Test
+    void pagesThroughDeadLetters() throws Exception {
+        StreamName failed = new StreamName("paged", "failed");
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            client.administration().createScope("paged").blockingGet();
+            client.administration()
+                    .createStream(failed, StreamConfiguration.fixed(1))
+                    .blockingGet();
+            client.writer(failed, Serializers.utf8())
+                    .writeAll(Flowable.range(0, 101).map(i -> "letter-" + i + "."), value -> "k")
+                    .blockingAwait();
+            page.navigate("#/streams/paged/failed/dead-letters");
+            page.awaitText("letter-99.");
+
+            page.click("Next page");
+            page.awaitText("letter-100.");
+            page.click("First page");
+            page.awaitText("letter-0.");
+
+            client.administration()
+                    .deleteScopeRecursively("paged")
+                    .ignoreElement()
+                    .blockingAwait();
+        }
+    }
+
+    @Test
     void removesReaderAndReplaysDeadLetters() throws Exception {
         StreamName input = new StreamName("post", "parcels");
         StreamName failed = new StreamName("post", "failed");

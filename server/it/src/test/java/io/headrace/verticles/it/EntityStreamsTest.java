@@ -30,10 +30,7 @@ final class EntityStreamsTest extends GatewayTest {
                 configure(JsonObject.of(
                         "createOnAppend",
                         JsonObject.of(
-                                "format",
-                                "RECORDS",
-                                "scalingPolicy",
-                                JsonObject.of("type", "FIXED_NUM_SEGMENTS", "minSegments", 1)))));
+                                "scalingPolicy", JsonObject.of("type", "FIXED_NUM_SEGMENTS", "minSegments", 1)))));
     }
 
     private HttpResponse<String> configure(JsonObject body) throws Exception {

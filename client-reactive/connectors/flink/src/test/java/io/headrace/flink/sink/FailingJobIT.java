@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -55,7 +56,7 @@ final class FailingJobIT {
                         FlinkProcessCluster.start(Files.createDirectory(directory.resolve("flink")))) {
             var unused = client.administration().createScope(STREAM.scope()).blockingGet();
             unused = client.administration()
-                    .createStream(STREAM, StreamConfiguration.fixed(3))
+                    .createStream(STREAM, StreamConfiguration.fixed(3).withFormat(StreamFormat.VALUES))
                     .blockingGet();
             Files.createFile(markerDir.resolve(CrashInjectingSink.THROW_MARKER));
             String job = flink.submit(

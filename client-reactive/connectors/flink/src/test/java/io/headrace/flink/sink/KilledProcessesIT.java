@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.flink.FlinkJobUtils.awaitLong;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -209,7 +210,7 @@ final class KilledProcessesIT {
     private StreamName createStream(String name) {
         StreamName stream = new StreamName("shop", name);
         var unused = client.administration()
-                .createStream(stream, StreamConfiguration.fixed(3))
+                .createStream(stream, StreamConfiguration.fixed(3).withFormat(StreamFormat.VALUES))
                 .blockingGet();
         return stream;
     }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamFormat;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
@@ -99,7 +100,7 @@ abstract class SinkSuite extends SinkTestSuiteBase<String> {
             this.guarantee = guarantee;
             var unused = server.client
                     .administration()
-                    .createStream(stream, StreamConfiguration.fixed(3))
+                    .createStream(stream, StreamConfiguration.fixed(3).withFormat(StreamFormat.VALUES))
                     .blockingGet();
         }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -179,7 +180,7 @@ final class TransactionCommitterIT {
     private StreamName createStream() {
         StreamName stream = new StreamName("shop", UUID.randomUUID().toString());
         var unused = client.administration()
-                .createStream(stream, StreamConfiguration.fixed(1))
+                .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                 .blockingGet();
         return stream;
     }

@@ -415,7 +415,7 @@ final class TablesIT {
     private StreamName createStream(String name) {
         StreamName stream = new StreamName("shop", name);
         var unused = client.administration()
-                .createStream(stream, StreamConfiguration.fixed(2))
+                .createStream(stream, StreamConfiguration.fixed(2).withFormat(StreamFormat.VALUES))
                 .blockingGet();
         return stream;
     }
