@@ -53,6 +53,7 @@ import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
+import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.FailureDetector;
@@ -60,6 +61,7 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.cluster.RejoinGate;
 import io.headrace.verticles.control.ControlVerticle;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
@@ -215,6 +217,10 @@ public final class ClusterNode {
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
         listeners.redirectSocketsWhile(detector::hasBrokenLink);
+        listeners.setWorkerBus(new WorkerBus(vertx, self.node(), () -> all.state.view().reachableNodes().stream()
+                .filter(node -> node.featureLevel().supports(FeatureLevel.V0_5))
+                .map(NodeInfo::id)
+                .toList()));
         logs.setRecoveryListener(host::reopenFailed);
         logs.prober().setLostHosts(name -> detector.failures().values().stream()
                 .anyMatch(failure ->

@@ -32,6 +32,7 @@ import io.headrace.server.ports.PreboundPorts;
 import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
+import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.control.ControlOptions;
 import io.headrace.verticles.control.ControlVerticle;
@@ -280,6 +281,11 @@ public final class Listeners {
     /** See {@link DataApi#redirectSocketsWhile}. Call before {@link #startHttp}. */
     void redirectSocketsWhile(BooleanSupplier condition) {
         brokenLinkCondition = Optional.of(condition);
+    }
+
+    /** See {@link GatewayResources#setWorkerBus}. Call before {@link #startHttp}. */
+    void setWorkerBus(WorkerBus bus) {
+        gateway.setWorkerBus(bus);
     }
 
     private static DataOptions dataOptions(Settings settings) {

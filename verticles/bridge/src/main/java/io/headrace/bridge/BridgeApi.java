@@ -270,7 +270,7 @@ final class BridgeApi {
                             consumerOptions,
                             reader.name(),
                             member,
-                            stream -> {},
+                            stream -> Future.succeededFuture(),
                             batchSize,
                             () -> members.remove(member)));
                     members.add(member);

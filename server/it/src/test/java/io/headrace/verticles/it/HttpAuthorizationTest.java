@@ -56,6 +56,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -319,6 +320,30 @@ final class HttpAuthorizationTest {
         }
 
         assertThat(new JsonObject(await(next.future())).getInteger("status")).isEqualTo(403);
+    }
+
+    @Test
+    void fetchesOnlyWithPermissionsForGroupAndStreams() throws Exception {
+        createStream("jobs");
+        createStream("failed");
+        create("/v1/scopes/s/readergroups", JsonObject.of("readerGroupName", "g", "streamList", List.of("s/jobs")));
+        String fetch = "/v1/scopes/s/readergroups/g/fetch";
+        JsonObject brief = JsonObject.of("wait", 1);
+        Function<JsonObject, Integer> status = body ->
+                await(send(HttpMethod.POST, fetch, headers(READER), body)).statusCode();
+        JsonObject patient = JsonObject.of("wait", 50);
+        accounts.grant(READER, "prn::/scope:s/reader-group:g", Level.READ);
+        awaitOk("/v1/scopes/s/readergroups/g", READER);
+        assertThat(status.apply(patient)).isEqualTo(403);
+
+        accounts.grant(READER, "prn::/scope:s/stream:jobs", Level.READ);
+        awaitOk("/v1/scopes/s/readergroups/g/lag", READER);
+        assertThat(status.apply(brief)).isEqualTo(200);
+        assertThat(status.apply(JsonObject.of("onFailure", "deadLetter", "deadLetterStream", "s/failed")))
+                .isEqualTo(403);
+
+        accounts.revoke(READER, "prn::/scope:s/stream:jobs");
+        assertThat(status.apply(patient)).isEqualTo(403);
     }
 
     @Test

@@ -1,8 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
+import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -10,7 +12,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The remote end of a {@link PeerMembership}: a WebSocket or an event bus address. */
+/** The remote end of a {@link PeerMembership}: a WebSocket, an event bus address or a {@link WorkerPool}. */
 public interface MemberPeer {
     /**
      * An event in the peer's representation.
@@ -26,6 +28,16 @@ public interface MemberPeer {
     /** See {@code EventFlow.Sink.channel}. */
     @Nullable
     Channel channel();
+
+    /** Returns the owner of the member's memory. */
+    default BudgetOwner owner() {
+        return ConnectionOwner.of(channel());
+    }
+
+    /** Returns the name of the request with which the peer joins, for error messages. */
+    default String joinRequest() {
+        return "join";
+    }
 
     /** See {@code EventFlow.Sink.awaitQuota}. */
     Future<Void> awaitQuota();

@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +54,7 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
     private final String id;
     private final String group;
     private final MemberPeer peer;
-    private final Consumer<StreamName> checkStream;
+    private final Function<StreamName, Future<?>> authorizer;
     private final Context context;
     private final Duration sessionTimeout;
     private final Runnable endHandler;
@@ -75,14 +75,14 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
     private boolean hasLeft;
 
     /**
-     * @param checkStream throws {@link ProblemException} if the peer may not read a stream
+     * @param authorizer fails with {@link ProblemException} if the peer may not read a stream
      * @param endHandler called once when the membership ends
      */
     PeerMembership(
             String id,
             StreamName group,
             MemberPeer peer,
-            Consumer<StreamName> checkStream,
+            Function<StreamName, Future<?>> authorizer,
             Context context,
             LargeEventFetcher largeEvents,
             Duration sessionTimeout,
@@ -90,7 +90,7 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
         this.id = id;
         this.group = group.toString();
         this.peer = peer;
-        this.checkStream = checkStream;
+        this.authorizer = authorizer;
         this.context = context;
         this.sessionTimeout = sessionTimeout;
         this.endHandler = endHandler;
@@ -107,14 +107,12 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
 
     /** Checks that the peer may read a stream, because the client has the node's permissions. Thread-safe. */
     Completable authorize(StreamName stream) {
-        return Completable.create(result -> context.runOnContext(nothing -> {
-            try {
-                checkStream.accept(stream);
-                result.onComplete();
-            } catch (ProblemException denied) {
-                result.tryOnError(new RejectedException(String.valueOf(denied.getMessage()), denied));
-            }
-        }));
+        return Completable.create(result -> context.runOnContext(nothing -> Future.succeededFuture(stream)
+                .compose(name -> authorizer.apply(name).mapEmpty())
+                .onComplete(
+                        allowed -> result.onComplete(),
+                        denied -> result.tryOnError(
+                                new RejectedException(String.valueOf(denied.getMessage()), denied)))));
     }
 
     private void onSilent() {
@@ -315,25 +313,26 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
         peer.sendError(id, toProblem(cause));
     }
 
-    /** Restates the client's remedies in terms of the WebSocket protocol. */
-    private static Throwable toProblem(Throwable cause) {
+    /** Restates the client's remedies in terms of the peer's protocol. */
+    private Throwable toProblem(Throwable cause) {
+        String rejoin = peer.joinRequest() + " again";
         if (cause instanceof RejectedException && cause.getCause() instanceof ProblemException denied) {
             return denied;
         } else if (cause instanceof TruncatedException) {
             return new ProblemException(
-                    410, cause.getMessage() + "; join again to resume at the oldest available event");
+                    410, cause.getMessage() + "; " + rejoin + " to resume at the oldest available event");
         } else if (cause instanceof ClosedException closed && closed.isReplaced()) {
             return new ProblemException(409, String.valueOf(cause.getMessage()));
         } else if (cause instanceof ProcessingException timeout && timeout.getCause() == null) {
             return new ProblemException(
                     408,
                     "reader was removed from its group because it did not acknowledge event " + timeout.pointer()
-                            + " in time; join again");
+                            + " in time; " + rejoin);
         } else if (cause instanceof ProcessingException failed && failed.getCause() instanceof PeerFailure failure) {
             return new ProblemException(
                     422,
                     "the last attempt to process event " + failed.pointer() + " failed: " + failure
-                            + "; fix the cause and join again, or set onFailure to skip or deadLetter");
+                            + "; fix the cause and " + rejoin + ", or set onFailure to skip or deadLetter");
         }
         return cause;
     }

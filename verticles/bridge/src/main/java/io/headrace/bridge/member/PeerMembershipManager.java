@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
@@ -27,7 +26,7 @@ import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
 public final class PeerMembershipManager {
@@ -92,16 +91,26 @@ public final class PeerMembershipManager {
                         : Completable.error(cause));
     }
 
+    /** Returns the streams that a group reads, as {@code scope/name}. */
+    public Future<Set<String>> streamsOf(StreamName group) {
+        return RxFutureAdapter.toFuture(
+                context,
+                client.readerGroups(group.scope())
+                        .group(group.name())
+                        .configuration()
+                        .map(settings -> settings.streams().keySet()));
+    }
+
     /** Joins the group. The client replaces any member with the same name, on this or another node. */
     public PeerMembership join(
             Reader reader,
             ConsumerOptions options,
             String id,
             MemberPeer peer,
-            Consumer<StreamName> checkStream,
+            Function<StreamName, Future<?>> authorizer,
             long permits,
             Runnable endHandler) {
-        BudgetOwner owner = ConnectionOwner.of(peer.channel());
+        BudgetOwner owner = peer.owner();
         boolean isAmple = state.hasAmpleCapacity(owner);
         int pendingBytes = isAmple ? PeerMembership.MAX_PENDING_BYTES : SMALL_PENDING_BYTES;
         int batchBytes = isAmple ? peer.batchBytes() : SMALL_BATCH_BYTES;
@@ -112,7 +121,7 @@ public final class PeerMembershipManager {
         MemoryLimiter.Reservation memory = state.reserve(owner, bufferBytes);
         reservations.add(memory);
         PeerMembership member = new PeerMembership(
-                id, reader.group, peer, checkStream, context, largeEvents, options.sessionTimeout(), () -> {
+                id, reader.group, peer, authorizer, context, largeEvents, options.sessionTimeout(), () -> {
                     reservations.remove(memory);
                     memory.release();
                     endHandler.run();

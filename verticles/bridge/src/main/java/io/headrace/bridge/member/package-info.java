@@ -9,6 +9,8 @@
  *       acknowledgement timeout, and replaces a member when its name is used again. The members of a dead node therefore
  *       expire without its help. The gateway adds only what concerns the connection: a member leaves when its peer
  *       goes silent ({@code PeerWatchdog}), or a few seconds after the connection closes.
+ *   <li><b>HTTP workers</b> have no connection that could hold a member, so those with the same account and options share one. Its
+ *       {@link io.headrace.bridge.member.WorkerPool} runs on one node, to which every gateway sends their commands.
  * </ul>
  */
 @NullMarked

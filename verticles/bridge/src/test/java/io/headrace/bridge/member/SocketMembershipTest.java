@@ -158,6 +158,7 @@ final class SocketMembershipTest {
                     if (!stream.name().equals("a")) {
                         throw new ProblemException(403, "permission denied");
                     }
+                    return Future.succeededFuture();
                 },
                 context,
                 largeEvents,

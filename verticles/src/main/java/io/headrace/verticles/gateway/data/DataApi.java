@@ -5,6 +5,7 @@ import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.member.PeerMembershipManager;
+import io.headrace.bridge.member.WorkerPoolManager;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
@@ -13,6 +14,7 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
+import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HeartbeatParameter;
@@ -27,6 +29,7 @@ import io.headrace.verticles.gateway.http.RequestPathValidator;
 import io.headrace.verticles.gateway.http.SegmentRoutes;
 import io.headrace.verticles.gateway.http.StreamMaintenanceRoutes;
 import io.headrace.verticles.gateway.http.TableRoutes;
+import io.headrace.verticles.gateway.http.WorkerRoutes;
 import io.headrace.verticles.gateway.read.GatewayReader;
 import io.headrace.verticles.gateway.socket.SocketAccessFilter;
 import io.headrace.verticles.gateway.socket.SocketEnvironment;
@@ -151,6 +154,12 @@ public final class DataApi implements SocketEnvironment {
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, api.responses, node.replayPermits)
                 .mount(router);
         new GroupRoutes(client, api.context, bodyReader, options.clock()).mount(router);
+        WorkerBus workers = node.workerBus(vertx);
+        if (node.claimWorkerPools()) {
+            router.onShutdown(workers.serve(
+                    api.context, new WorkerPoolManager(api.context, api.memberships, api.state, workers.self())));
+        }
+        new WorkerRoutes(api.context, workers, api.auth, bodyReader).mount(router);
         new TableRoutes(client, api.context, bodyReader, api.responses, api.reader.watches(), options).mount(router);
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);
@@ -279,7 +288,7 @@ public final class DataApi implements SocketEnvironment {
 
     @Override
     public SocketSubscriptionHandler newSubscriptionHandler(SocketPeer peer, SocketAccessFilter access) {
-        return new SocketSubscriptionHandler(peer, access, context, client, reader, memberships);
+        return new SocketSubscriptionHandler(peer, access, reader, memberships);
     }
 
     @Override

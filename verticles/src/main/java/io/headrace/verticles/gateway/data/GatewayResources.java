@@ -6,9 +6,11 @@ import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.flow.ByteBudget;
+import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.http.DeadLetterRoutes;
 import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;
 
 /** Determines the number of a node's gateway instances, and holds the state that they share. Thread-safe. */
@@ -26,6 +28,8 @@ public final class GatewayResources {
     private final DataOptions options;
     private final int instances;
     private @Nullable ProducerDispatcher producers;
+    private @Nullable WorkerBus workerBus;
+    private boolean hasWorkerPools;
 
     /** @param options the limits for each instance */
     public GatewayResources(DataOptions options, int cores) {
@@ -47,6 +51,25 @@ public final class GatewayResources {
                     new ProducerRegistry(client, loop, instances * options.maxBytesInFlight()), loop, loop);
         }
         return producers.forLoop(loop);
+    }
+
+    /** Connects the HTTP workers to the other nodes of a cluster. Call before the first instance starts. */
+    public synchronized void setWorkerBus(WorkerBus bus) {
+        workerBus = bus;
+    }
+
+    synchronized WorkerBus workerBus(Vertx vertx) {
+        if (workerBus == null) {
+            workerBus = WorkerBus.local(vertx);
+        }
+        return workerBus;
+    }
+
+    /** Returns true to the first instance, which runs the node's worker pools. */
+    synchronized boolean claimWorkerPools() {
+        boolean isFirst = !hasWorkerPools;
+        hasWorkerPools = true;
+        return isFirst;
     }
 
     DataOptions options() {

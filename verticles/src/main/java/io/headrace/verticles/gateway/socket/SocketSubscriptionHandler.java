@@ -2,20 +2,17 @@
 package io.headrace.verticles.gateway.socket;
 
 import io.headrace.bridge.flow.PeerSubscription;
-import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.member.PeerMembership;
 import io.headrace.bridge.member.PeerMembershipManager;
 import io.headrace.bridge.member.PeerMembershipManager.Reader;
 import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.table.PeerWatch;
 import io.headrace.client.ConsumerOptions;
-import io.headrace.client.HeadraceClient;
 import io.headrace.client.StreamName;
 import io.headrace.formats.ProblemException;
 import io.headrace.formats.ReadRequest;
 import io.headrace.verticles.gateway.feed.FeedSubscription;
 import io.headrace.verticles.gateway.read.GatewayReader;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 /** Manages the subscriptions, table watches and reader group memberships of one WebSocket. */
 public final class SocketSubscriptionHandler {
     private final SocketPeer peer;
-    private final Context context;
-    private final HeadraceClient client;
     private final GatewayReader streams;
     private final PeerMembershipManager memberships;
 
@@ -45,16 +40,9 @@ public final class SocketSubscriptionHandler {
     private boolean isClosed;
 
     public SocketSubscriptionHandler(
-            SocketPeer peer,
-            SocketAccessFilter access,
-            Context context,
-            HeadraceClient client,
-            GatewayReader streams,
-            PeerMembershipManager memberships) {
+            SocketPeer peer, SocketAccessFilter access, GatewayReader streams, PeerMembershipManager memberships) {
         this.peer = peer;
         this.access = access;
-        this.context = context;
-        this.client = client;
         this.streams = streams;
         this.memberships = memberships;
     }
@@ -107,13 +95,9 @@ public final class SocketSubscriptionHandler {
         // The group may already exist with different streams.
         Future<Void> preparing = memberships
                 .prepare(reader, message.streams(), message.startsAtTail())
-                .compose(prepared -> RxFutureAdapter.toFuture(
-                        context,
-                        client.readerGroups(reader.group().scope())
-                                .group(reader.group().name())
-                                .configuration()))
-                .map(settings -> {
-                    settings.streams().keySet().forEach(stream -> access.checkGroupStream(StreamName.of(stream)));
+                .compose(prepared -> memberships.streamsOf(reader.group()))
+                .map(names -> {
+                    names.forEach(stream -> access.checkGroupStream(StreamName.of(stream)));
                     return null;
                 });
         joining.add(id);
@@ -132,13 +116,18 @@ public final class SocketSubscriptionHandler {
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            PeerMembership member = memberships.join(
-                    reader, options, id, peer, access::checkGroupStream, permits, () -> members.remove(id));
+            PeerMembership member =
+                    memberships.join(reader, options, id, peer, this::authorize, permits, () -> members.remove(id));
             members.put(id, member);
             peer.respond(PeerMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {
             peer.sendError(id, e);
         }
+    }
+
+    private Future<?> authorize(StreamName stream) {
+        access.checkGroupStream(stream);
+        return Future.succeededFuture();
     }
 
     void permit(String id, PeerMessage message) {

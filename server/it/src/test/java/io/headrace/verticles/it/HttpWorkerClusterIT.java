@@ -1,0 +1,185 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.it;
+
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.bridge.member.WorkerPoolManager;
+import io.headrace.client.ClientOptions;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyRange;
+import io.headrace.client.ReaderGroup;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
+import io.headrace.testkit.process.ClusterSpec;
+import io.headrace.testkit.process.ProcessCluster;
+import io.headrace.testkit.process.ReadyLine;
+import io.headrace.testkit.process.ServerProcess;
+import io.reactivex.rxjava3.core.Flowable;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs workers against three machines, sending each request to the next one, as a round-robin proxy would. */
+@Tag("long")
+final class HttpWorkerClusterIT {
+    private static final StreamName PRICES = StreamName.of("shop/prices");
+    private static final int WORKERS = 8;
+    private static final int PRODUCTS = 40;
+    private static final int VERSIONS = 4;
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final AtomicInteger requests = new AtomicInteger();
+    private final PriceTable table = new PriceTable();
+    private final Map<String, String> expected = new HashMap<>();
+
+    /** Holds each worker's first event until all have one. */
+    private final CountDownLatch allBusy = new CountDownLatch(WORKERS);
+
+    private List<String> gateways = List.of();
+    private volatile String lastDelivery = "";
+    private volatile boolean isOver;
+
+    @Test
+    void keepsTableCorrectThroughScalingAndFailover(@TempDir Path temporary) throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(WORKERS);
+        try (ProcessCluster cluster = ProcessCluster.start(ClusterSpec.defaults(), temporary, temporary)) {
+            List<ReadyLine> nodes =
+                    cluster.nodes().stream().map(ServerProcess::awaitReady).toList();
+            gateways = nodes.stream().map(node -> "http://" + node.http()).toList();
+            try (HeadraceClient client = HeadraceClient.connect(ClientOptions.of(nodes.stream()
+                    .map(node -> URI.create("tcp://" + node.controller()))
+                    .toArray(URI[]::new)))) {
+                client.administration().createScope("shop").blockingGet();
+                client.administration()
+                        .createStream(PRICES, StreamConfiguration.fixed(1))
+                        .blockingGet();
+                client.readerGroups("shop")
+                        .create("g", ReaderGroupConfiguration.of(PRICES))
+                        .blockingGet();
+                ReaderGroup group = client.readerGroups("shop").group("g");
+                List<CompletableFuture<Void>> workers = IntStream.range(0, WORKERS)
+                        .mapToObj(i -> CompletableFuture.runAsync(this::work, threads))
+                        .toList();
+
+                table.rejectedKey = "p0";
+                writeAndAwait(client, workers);
+                client.administration()
+                        .scale(PRICES, Set.of(0L), List.of(new KeyRange(0, 0.5), new KeyRange(0.5, 1)))
+                        .blockingAwait();
+                writeAndAwait(client, workers);
+                assertThat(table.upserts).hasValue(VERSIONS * (expected.size() - 1));
+
+                String member = group.readers().blockingGet().iterator().next();
+                cluster.nodes().get(indexOfPoolNode()).kill();
+                writeAndAwait(client, workers);
+                eventually(
+                        "a member on another node",
+                        () -> !group.readers().blockingGet().contains(member));
+                table.rejectedKey = "";
+                eventually(
+                        "no lag",
+                        () -> group.lag().blockingGet().get(PRICES.toString()).bytes() == 0);
+                assertThat(table.rows).isEqualTo(expected);
+            } finally {
+                isOver = true;
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private int indexOfPoolNode() throws Exception {
+        for (int i = 0; ; i++) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create(gateways.get(i) + "/health"))
+                    .build();
+            JsonObject health = new JsonObject(
+                    http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+            if (lastDelivery.startsWith(WorkerPoolManager.deliveryPrefix(
+                    health.getJsonObject("cluster").getString("node")))) {
+                return i;
+            }
+        }
+    }
+
+    private void writeAndAwait(HeadraceClient client, List<CompletableFuture<Void>> workers) {
+        List<StreamRecord<String>> batch = new ArrayList<>();
+        for (int i = 0; i < PRODUCTS; i++) {
+            String product = "p" + expected.size();
+            for (int version = 1; version <= VERSIONS; version++) {
+                expected.put(product, Integer.toString(version));
+                batch.add(StreamRecord.of(expected.get(product)).withKey(product));
+            }
+        }
+        client.writer(PRICES, Serializers.utf8())
+                .writeAll(Flowable.fromIterable(batch))
+                .blockingAwait();
+        eventually("all products except the failing one", () -> {
+            workers.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
+            return expected.keySet().stream()
+                    .allMatch(product ->
+                            product.equals("p0") || expected.get(product).equals(table.rows.get(product)));
+        });
+    }
+
+    private void work() {
+        try {
+            while (!isOver) {
+                for (Object element : post("fetch", new JsonObject()).getJsonArray("events", new JsonArray())) {
+                    JsonObject event = (JsonObject) element;
+                    lastDelivery = event.getString("delivery");
+                    allBusy.countDown();
+                    allBusy.await();
+                    boolean isStored = table.upsert(event.getString("key"), event.getString("text"))
+                            .handle((stored, error) -> error == null)
+                            .join();
+                    post(isStored ? "ack" : "nack", JsonObject.of("delivery", event.getString("delivery")));
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private JsonObject post(String action, JsonObject body) throws InterruptedException {
+        while (!isOver) {
+            String gateway = gateways.get(requests.getAndIncrement() % gateways.size());
+            HttpRequest request = HttpRequest.newBuilder(
+                            URI.create(gateway + "/v1/scopes/shop/readergroups/g/" + action))
+                    .POST(HttpRequest.BodyPublishers.ofString(body.encode()))
+                    .build();
+            try {
+                HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+                assertThat(response.statusCode()).as(response.body()).isIn(200, 409, 503);
+                if (response.statusCode() != 503) {
+                    return new JsonObject(response.body());
+                }
+            } catch (IOException e) {
+                // The next gateway is running.
+            }
+        }
+        return new JsonObject();
+    }
+}

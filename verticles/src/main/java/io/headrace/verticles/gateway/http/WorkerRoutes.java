@@ -1,0 +1,237 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.verticles.gateway.http;
+
+import io.headrace.bridge.member.WorkerCommand;
+import io.headrace.bridge.member.WorkerPoolManager;
+import io.headrace.bridge.member.WorkerReply;
+import io.headrace.bridge.protocol.PeerMessage;
+import io.headrace.client.FailurePolicy;
+import io.headrace.client.StreamName;
+import io.headrace.formats.HttpErrorMapper;
+import io.headrace.formats.JsonBody;
+import io.headrace.formats.ProblemException;
+import io.headrace.security.Action;
+import io.headrace.security.Operation;
+import io.headrace.verticles.bus.WorkerBus;
+import io.headrace.verticles.gateway.ApiRouter;
+import io.headrace.verticles.gateway.HttpAuthHandler;
+import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.RequestAdmission;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * HTTP routes with which workers fetch the events of a reader group and answer them. They keep no state between requests, which
+ * they authorize and pass to the workers' pool. Confined to the gateway's event loop.
+ */
+public final class WorkerRoutes {
+    private static final String DELIVERIES = "deliveries";
+    private static final String ACK_TIMEOUT = "ackTimeout";
+    private static final Set<String> FETCH_FIELDS =
+            Set.of("max", "wait", ACK_TIMEOUT, "keyOrder", "maxAttempts", "onFailure", "deadLetterStream");
+    private static final Set<String> ANSWER_FIELDS = Set.of(PeerMessage.DELIVERY, DELIVERIES);
+    private static final Set<String> NACK_FIELDS =
+            Set.of(PeerMessage.DELIVERY, DELIVERIES, "error", "permanent", "delayMillis");
+    private static final int MAX_EVENTS = 1_000;
+    private static final int DEFAULT_WAIT_SECONDS = 20;
+
+    /** Shorter than the response deadline, and than the timeout of typical proxies. */
+    private static final int MAX_WAIT_SECONDS = 50;
+
+    /** A fetch is repeated at this interval, so that it follows changes of the nodes and permissions, and ends with its connection. */
+    private static final long ROUND_MILLIS = 2_000;
+
+    private final Context loop;
+    private final WorkerBus bus;
+    private final HttpAuthHandler auth;
+    private final RequestBodyReader bodyReader;
+
+    public WorkerRoutes(Context loop, WorkerBus bus, HttpAuthHandler auth, RequestBodyReader bodyReader) {
+        this.loop = loop;
+        this.bus = bus;
+        this.auth = auth;
+        this.bodyReader = bodyReader;
+    }
+
+    public void mount(ApiRouter router) {
+        // A fetch must not hold the capacity for its body while it waits.
+        router.post(GroupRoutes.GROUP + "/fetch", Operation.JOIN_GROUP)
+                .handler(context -> EventRoutes.handle(context, request -> bodyReader
+                        .read(request, body -> Future.succeededFuture(new FetchRequest(request, body.toString())))
+                        .onComplete(fetch -> fetch.send(Set.of()), cause -> request.fail(HttpErrorMapper.map(cause)))));
+        for (WorkerCommand.Kind kind : WorkerCommand.Kind.values()) {
+            router.post(GroupRoutes.GROUP + "/" + kind.name().toLowerCase(Locale.ROOT), Operation.JOIN_GROUP)
+                    .handler(context -> EventRoutes.handle(context, request -> bodyReader
+                            .read(request, body -> answer(request, kind, body.toString()))
+                            .onComplete(
+                                    stale -> respond(request, stale),
+                                    cause -> request.fail(HttpErrorMapper.map(cause)))));
+        }
+    }
+
+    private static String groupOf(RoutingContext context) {
+        return new StreamName(context.pathParam("scope"), context.pathParam("group")).toString();
+    }
+
+    private static Action on(Operation operation, StreamName stream) {
+        return operation.on(stream.scope(), stream.name());
+    }
+
+    /** Returns the stale deliveries. */
+    private Future<List<String>> answer(RoutingContext context, WorkerCommand.Kind kind, String json) {
+        JsonBody body = JsonBody.parse(json).allowOnly(kind == WorkerCommand.Kind.NACK ? NACK_FIELDS : ANSWER_FIELDS);
+        if (body.has(DELIVERIES) && body.has(PeerMessage.DELIVERY)) {
+            throw body.badField(DELIVERIES, "cannot be combined with delivery");
+        }
+        Set<String> deliveries =
+                body.has(DELIVERIES) ? body.texts(DELIVERIES) : Set.of(body.text(PeerMessage.DELIVERY));
+        if (deliveries.size() > MAX_EVENTS) {
+            throw body.badField(DELIVERIES, "must have at most " + MAX_EVENTS + " elements, got " + deliveries.size());
+        }
+        // Rejects invalid fields with their names.
+        var unused = PeerMessage.of(body).error();
+        List<Future<List<String>>> results = new ArrayList<>();
+        deliveries.stream()
+                .collect(Collectors.groupingBy(bus::nodeOf))
+                .forEach((node, ofNode) ->
+                        results.add(bus.send(loop, node, new WorkerCommand.Answer(groupOf(context), kind, ofNode, json))
+                                .map(reply -> ((WorkerReply.Answered) requireSuccess(reply)).stale())));
+        return Future.all(results).map(all -> results.stream()
+                .flatMap(stale -> stale.result().stream())
+                .toList());
+    }
+
+    private static WorkerReply requireSuccess(WorkerReply reply) {
+        if (reply instanceof WorkerReply.Failure failure) {
+            throw new ProblemException(failure.status(), failure.detail());
+        }
+        return reply;
+    }
+
+    private static void respond(RoutingContext context, List<String> stale) {
+        if (stale.isEmpty()) {
+            var unused = HttpResponses.json(context.request(), 200, "{}");
+        } else {
+            HttpResponses.problem(
+                    context.request(),
+                    409,
+                    "the deliveries in \"stale\" are unknown, were answered before, or have expired; their events are delivered again"
+                            + " unless they were acknowledged. Answer within ackTimeout, or extend it",
+                    JsonObject.of("stale", new JsonArray(stale)));
+        }
+    }
+
+    private final class FetchRequest {
+        private final RoutingContext context;
+        private final String group;
+        private final String options;
+        private final int max;
+        private final long endNanos;
+
+        FetchRequest(RoutingContext context, String json) {
+            JsonBody body = JsonBody.parse(json).allowOnly(FETCH_FIELDS);
+            this.context = context;
+            this.group = groupOf(context);
+            this.max = body.has("max") ? (int) body.number("max", 1, MAX_EVENTS) : 1;
+            long seconds = body.has("wait") ? body.number("wait", 1, MAX_WAIT_SECONDS) : DEFAULT_WAIT_SECONDS;
+            this.endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+            if (body.has(ACK_TIMEOUT)) {
+                var unused = body.number(ACK_TIMEOUT, 1, WorkerPoolManager.MAX_ACK_TIMEOUT.toSeconds());
+            }
+            if (PeerMessage.of(body).consumerOptions().onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+                // The pool writes dead letters with the node's credentials.
+                HttpAuthHandler.require(context, on(Operation.WRITE_STREAM, policy.stream()));
+            }
+            // The body may be padded to the size limit.
+            this.options = json.isBlank() ? "" : new JsonObject(json).encode();
+        }
+
+        /** @param streams the streams for which the pool needs the worker's permission */
+        void send(Set<String> streams) {
+            Map<Boolean, Set<String>> byPermission = streams.stream()
+                    .collect(Collectors.partitioningBy(
+                            stream -> auth.isAllowed(HttpAuthHandler.principalOf(context), read(stream)),
+                            Collectors.toSet()));
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
+            WorkerCommand.Fetch fetch = new WorkerCommand.Fetch(
+                    group,
+                    HttpAuthHandler.ownerOf(context),
+                    options,
+                    max,
+                    Math.max(1, Math.min(ROUND_MILLIS, remainingMillis)),
+                    byPermission.get(true),
+                    byPermission.get(false));
+            String node = bus.nodeOf(fetch);
+            bus.send(loop, node, fetch)
+                    .map(reply -> {
+                        if (reply instanceof WorkerReply.Failure failure && failure.status() == 403) {
+                            // Audits the denial.
+                            fetch.denied().forEach(stream -> HttpAuthHandler.require(context, read(stream)));
+                        }
+                        onFetched(node, (WorkerReply.Fetched) requireSuccess(reply));
+                        return reply;
+                    })
+                    .onFailure(cause -> {
+                        if (!RequestAdmission.isAbandoned(context)) {
+                            context.fail(HttpErrorMapper.map(cause));
+                        }
+                    });
+        }
+
+        private static Action read(String stream) {
+            return on(Operation.READ_STREAM, StreamName.of(stream));
+        }
+
+        private void onFetched(String node, WorkerReply.Fetched fetched) {
+            if (RequestAdmission.isAbandoned(context)) {
+                release(node, fetched.deliveries());
+            } else if (fetched.deliveries().isEmpty() && !fetched.hasEnded() && System.nanoTime() - endNanos < 0) {
+                send(fetched.streams());
+            } else {
+                List<String> deliveries = fetched.deliveries();
+                HttpResponses.json(context.request(), encode(fetched)).onFailure(unsent -> release(node, deliveries));
+            }
+        }
+
+        /** Returns events that have not reached the worker, which would otherwise wait for their timeout. */
+        private void release(String node, List<String> deliveries) {
+            if (!deliveries.isEmpty()) {
+                var unused = bus.send(
+                        loop, node, new WorkerCommand.Answer(group, WorkerCommand.Kind.RELEASE, deliveries, ""));
+            }
+        }
+    }
+
+    private static byte[] encode(WorkerReply.Fetched fetched) {
+        List<ByteBuf> parts = new ArrayList<>(List.of(ascii("{\"events\":[")));
+        for (ByteBuf event : fetched.events()) {
+            if (parts.size() > 1) {
+                parts.add(ascii(","));
+            }
+            parts.add(event);
+        }
+        parts.add(ascii(fetched.hasEnded() ? "],\"ended\":true}\n" : "]}\n"));
+        ByteBuf json = Unpooled.wrappedBuffer(
+                        new byte[parts.stream().mapToInt(ByteBuf::readableBytes).sum()])
+                .clear();
+        parts.forEach(json::writeBytes);
+        return json.array();
+    }
+
+    private static ByteBuf ascii(String text) {
+        return Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.US_ASCII));
+    }
+}
