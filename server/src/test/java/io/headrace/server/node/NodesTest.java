@@ -146,19 +146,23 @@ final class NodesTest {
                 awaitBalance();
                 writeAndRead(a, b);
                 assertThat(countEvents(c)).isEqualTo(EVENTS);
-                long first = admin.view().incarnationOf("b");
 
                 b.forwarder("bus").close();
 
-                eventually("the node has rejoined without partitions", () -> {
+                // The node is evicted and rejoins, unless it hands its partitions over first.
+                eventually("the node is registered without partitions", () -> {
                     ClusterView view = admin.view();
                     return view.nodes().containsKey("b")
-                            && view.incarnationOf("b") != first
+                            && view.unreachable().contains("b")
                             && view.owners().size() == PARTITIONS
                             && !view.owners().containsValue("b");
                 });
                 assertThat(countEvents(c)).isEqualTo(EVENTS);
-                assertThat(get(a.http() + "/health")).contains("node_isolated", "cannot connect to node b");
+                String health = eventually(
+                        "the node is reported",
+                        () -> get(a.http() + "/health"),
+                        text -> text.contains("node_isolated"));
+                assertThat(health).contains("cannot connect to node b");
                 eventually("the node is not ready", () -> readiness(b).equals(OptionalInt.of(503)));
             }
         }
