@@ -89,7 +89,7 @@ final class MemberAssignment {
         });
         waitingSuccessors(state, nanos).forEach((successor, predecessors) -> {
             if (predecessors.stream()
-                    .map(owned::get)
+                    .map(name -> owned.get(name))
                     .allMatch(segment -> segment != null && isPassable(segment, nanos))) {
                 open(state, successor, 0, predecessors);
             }
@@ -356,7 +356,7 @@ final class MemberAssignment {
         }
         // The events beyond the limit will be repeated, so the later events with their keys must be repeated too.
         for (String segment : List.copyOf(changed.keySet())) {
-            if (changed.get(segment).processed().size() >= maxEntries) {
+            if (changed.getOrDefault(segment, SegmentProgress.NONE).processed().size() >= maxEntries) {
                 state.earlyProgress(segment).keySet().forEach(early -> changed.put(early, SegmentProgress.NONE));
                 changed.replaceAll((name, progress) -> progress.role() == Role.EARLY ? SegmentProgress.NONE : progress);
             }

@@ -119,7 +119,7 @@ final class ReplayTracker {
 
     /** Returns whether the state still lists a replay that this member has finished. */
     boolean hasFinished(GroupState state) {
-        return finished.stream().anyMatch(state.ends()::containsKey);
+        return finished.stream().anyMatch(marker -> state.ends().containsKey(marker));
     }
 
     /** Returns whether a segment must stay open for a replay that has failed, here or at a previous owner. */
