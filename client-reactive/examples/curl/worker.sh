@@ -3,7 +3,12 @@
 #   bash worker.sh http://127.0.0.1:10081/v1/scopes/shop/readergroups/packers
 
 group=$1
-post() { curl -sS --fail --retry 100 --retry-delay 1 --retry-connrefused "$group/$1" -d "$2"; }
+post() {
+  until curl -sS --fail --retry 100 --retry-delay 1 "$group/$1" -d "$2"; do
+    [ $? != 22 ] || return # the server has rejected the request
+    sleep 1
+  done
+}
 work() { jq -r '"done: " + .text'; }
 
 while response=$(post fetch '{}') || exit; do

@@ -11,16 +11,16 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.EventBus;
-import io.vertx.core.eventbus.Message;
 import io.vertx.core.eventbus.MessageConsumer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries the commands of HTTP workers from any gateway to the node that runs their pool, which rendezvous hashing selects (Thaler and
  * Ravishankar, 1998). Nodes need not agree: two pools are merely two members of the group, and the unused one leaves. An answer
- * goes to the node that its delivery ID names. Commands and replies are in the {@link CommandFormat}, and are never resent.
+ * goes to the node that its delivery ID names. Remote commands and replies are in the {@link CommandFormat}, and are never resent.
  * Thread-safe.
  */
 public final class WorkerBus {
@@ -29,12 +29,18 @@ public final class WorkerBus {
     /** The events in a late reply wait for their acknowledgement timeout, so this allows for a stalled node. */
     private static final long TIMEOUT_MILLIS = 12_000;
 
-    private static final CommandFormat<WorkerCommand> COMMANDS = new CommandFormat<>(WorkerCommand.class);
-    private static final CommandFormat<WorkerReply> REPLIES = new CommandFormat<>(WorkerReply.class);
+    /** Loaded only in a cluster, because an application that embeds a server may bring an incompatible version of Jackson. */
+    private static final class Formats {
+        static final CommandFormat<WorkerCommand> COMMANDS = new CommandFormat<>(WorkerCommand.class);
+        static final CommandFormat<WorkerReply> REPLIES = new CommandFormat<>(WorkerReply.class);
+    }
+
+    private record LocalPools(Context loop, WorkerPoolManager manager) {}
 
     private final EventBus bus;
     private final String self;
     private final Supplier<List<String>> nodes;
+    private volatile @Nullable LocalPools local;
 
     /**
      * @param self the ID of this node
@@ -62,13 +68,14 @@ public final class WorkerBus {
      * @return an action that stops this and closes the pools; to be run on that event loop
      */
     public Supplier<Future<?>> serve(Context loop, WorkerPoolManager pools) {
-        MessageConsumer<byte[]> consumer = bus.consumer(
-                ClusteredVertx.address(KIND, self),
-                message -> loop.runOnContext(nothing -> Future.succeededFuture(message.body())
-                        .compose(bytes -> pools.handle(COMMANDS.read(bytes, 0, bytes.length)))
-                        .map(REPLIES::write)
-                        .onComplete(message::reply, cause -> message.fail(0, cause.getMessage()))));
+        local = new LocalPools(loop, pools);
+        MessageConsumer<byte[]> consumer =
+                bus.consumer(ClusteredVertx.address(KIND, self), message -> Future.succeededFuture(message.body())
+                        .compose(bytes -> execute(Formats.COMMANDS.read(bytes, 0, bytes.length)))
+                        .map(Formats.REPLIES::write)
+                        .onComplete(message::reply, cause -> message.fail(0, cause.getMessage())));
         return () -> {
+            local = null;
             Future<Void> unregistered = consumer.unregister();
             pools.close();
             return unregistered;
@@ -97,15 +104,30 @@ public final class WorkerBus {
      * @return the reply, which is a failure with status 503 if the node does not respond; completes on {@code loop}
      */
     public Future<WorkerReply> send(Context loop, String node, WorkerCommand command) {
-        Promise<Message<byte[]>> response = Promise.promise();
-        bus.<byte[]>request(
-                        ClusteredVertx.address(KIND, node),
-                        COMMANDS.write(command),
-                        new DeliveryOptions().setSendTimeout(TIMEOUT_MILLIS))
+        Promise<WorkerReply> response = Promise.promise();
+        Future.succeededFuture(command)
+                .compose(sent -> node.equals(self) ? execute(sent) : request(node, sent))
                 .onComplete(result -> loop.runOnContext(nothing -> response.handle(result)));
         return response.future()
-                .map(message -> REPLIES.read(message.body(), 0, message.body().length))
                 .otherwise(cause -> new WorkerReply.Failure(
                         503, "node " + node + ", which serves these workers, did not respond; send the request again"));
+    }
+
+    private Future<WorkerReply> execute(WorkerCommand command) {
+        LocalPools pools = local;
+        if (pools == null) {
+            return Future.failedFuture("the gateway is not running");
+        }
+        Promise<WorkerReply> reply = Promise.promise();
+        pools.loop.runOnContext(nothing -> pools.manager.handle(command).onComplete(reply));
+        return reply.future();
+    }
+
+    private Future<WorkerReply> request(String node, WorkerCommand command) {
+        return bus.<byte[]>request(
+                        ClusteredVertx.address(KIND, node),
+                        Formats.COMMANDS.write(command),
+                        new DeliveryOptions().setSendTimeout(TIMEOUT_MILLIS))
+                .map(message -> Formats.REPLIES.read(message.body(), 0, message.body().length));
     }
 }

@@ -56,6 +56,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -344,6 +345,43 @@ final class HttpAuthorizationTest {
 
         accounts.revoke(READER, "prn::/scope:s/stream:jobs");
         assertThat(status.apply(patient)).isEqualTo(403);
+    }
+
+    @Test
+    void acceptsAnswersOnlyFromFetchingAccountWithItsPermissions() throws Exception {
+        createStream("t");
+        create(
+                "/v1/scopes/s/streams",
+                JsonObject.of(
+                        "streamName",
+                        "failed",
+                        "format",
+                        "RECORDS",
+                        "scalingPolicy",
+                        JsonObject.of("type", "FIXED_NUM_SEGMENTS", "minSegments", 1)));
+        create("/v1/scopes/s/readergroups", JsonObject.of("readerGroupName", "g", "streamList", List.of("s/t")));
+        create("/v1/scopes/s/streams/t/events", JsonObject.of("job", 1));
+        String group = "/v1/scopes/s/readergroups/g";
+        accounts.grant(READER, "prn::/scope:s/stream:failed", Level.READ_UPDATE);
+        accounts.grant(READER, "prn::/scope:s/reader-group:g", Level.READ);
+        awaitOk(group, READER);
+        JsonObject options = JsonObject.of("onFailure", "deadLetter", "deadLetterStream", "s/failed", "wait", 50);
+        JsonObject event = await(send(HttpMethod.POST, group + "/fetch", headers(READER), options)
+                        .compose(HttpClientResponse::body))
+                .toJsonObject()
+                .getJsonArray("events")
+                .getJsonObject(0);
+        JsonObject delivery = JsonObject.of("delivery", event.getString("delivery"));
+        BiFunction<String, String, Integer> answer =
+                (kind, user) -> await(send(HttpMethod.POST, group + "/" + kind, headers(user), delivery))
+                        .statusCode();
+
+        assertThat(answer.apply("ack", "admin")).isEqualTo(409);
+        assertThat(answer.apply("extend", READER)).isEqualTo(200);
+        accounts.revoke(READER, "prn::/scope:s/stream:failed");
+        eventually(() -> answer.apply("extend", READER) == 403);
+        assertThat(answer.apply("nack", READER)).isEqualTo(403);
+        assertThat(answer.apply("ack", READER)).isEqualTo(200);
     }
 
     @Test

@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -110,14 +111,19 @@ final class HttpWorkerTest extends GatewayTest {
     }
 
     @Test
-    void reportsLastFailedAttemptToNextFetch() throws Exception {
-        write("a1");
-        assertStatus(200, answer("nack", next("{}"), "{'permanent':true,'error':'unknown product'}"));
+    void reportsFailedEventUntilOtherDeliveriesHaveEnded() throws Exception {
+        write("a1", "b1");
+        JsonObject bad = next("{}");
+        JsonObject inProgress = next("{}");
+        assertStatus(200, answer("nack", bad, "{'permanent':true,'error':'unknown product'}"));
 
         HttpResponse<String> response = post(path + "fetch", "{}");
 
         assertStatus(422, response);
         assertThat(response.body()).contains("unknown product", "fetch again");
+        assertStatus(422, post(path + "fetch", "{}"));
+        assertStatus(409, answer("ack", inProgress, "{}"));
+        assertStatus(422, post(path + "fetch", "{}"));
         assertThat(next("{}").getString("text")).isEqualTo("a1");
     }
 
@@ -158,6 +164,17 @@ final class HttpWorkerTest extends GatewayTest {
         assertThat(event.getString("text").equals(large)).isTrue();
         assertStatus(200, answer("ack", event, "{}"));
         assertThat(next("{}").getString("text")).isEqualTo("a2");
+    }
+
+    @Test
+    void givesEightWorkersLargeJobsAtOnce() {
+        write("abcdefgh"
+                .chars()
+                .mapToObj(key -> Character.toString(key).repeat(300_000))
+                .toArray(String[]::new));
+
+        assertThat(IntStream.range(0, 8).mapToObj(worker -> next("{}").getString("key")))
+                .doesNotHaveDuplicates();
     }
 
     @Test

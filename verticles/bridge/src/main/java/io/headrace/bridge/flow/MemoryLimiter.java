@@ -37,6 +37,11 @@ public final class MemoryLimiter {
         return share.inFlight() < share.available();
     }
 
+    /** Returns the bytes that an owner may still add. */
+    public long available(BudgetOwner owner) {
+        return budget.shareOf(owner).available();
+    }
+
     /**
      * Reserves memory. An empty reservation always succeeds.
      *

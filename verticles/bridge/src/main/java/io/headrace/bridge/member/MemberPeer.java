@@ -34,6 +34,16 @@ public interface MemberPeer {
         return ConnectionOwner.of(channel());
     }
 
+    /** Returns the number of unfinished events at which delivery pauses. */
+    default int maxPendingEvents() {
+        return PeerMembership.MAX_PENDING_EVENTS;
+    }
+
+    /** Returns the size of the unfinished events at which delivery pauses, provided that the owner has the memory. */
+    default int maxPendingBytes() {
+        return PeerMembership.MAX_PENDING_BYTES;
+    }
+
     /** Returns the name of the request with which the peer joins, for error messages. */
     default String joinRequest() {
         return "join";

@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
  */
 public final class PeerMembership implements EventFlow.Sink<PeerMembership.EncodedEvent> {
-    /** Delivery pauses at this number of unacknowledged events. */
+    /** By default, delivery pauses at this number of unacknowledged events. */
     static final int MAX_PENDING_EVENTS = 1_000;
 
-    /** Delivery pauses when the unacknowledged events reach this size. */
+    /** By default, delivery pauses when the unacknowledged events reach this size. */
     static final int MAX_PENDING_BYTES = 1 << 20;
 
     /** How long a membership outlives its connection, unless its session timeout is shorter. */
@@ -265,8 +265,8 @@ public final class PeerMembership implements EventFlow.Sink<PeerMembership.Encod
     public boolean isFull() {
         return isDisconnected
                 || peer.isFull()
-                || unacknowledged.size() >= MAX_PENDING_EVENTS
-                || unacknowledgedBytes >= MAX_PENDING_BYTES;
+                || unacknowledged.size() >= peer.maxPendingEvents()
+                || unacknowledgedBytes >= peer.maxPendingBytes();
     }
 
     @Override

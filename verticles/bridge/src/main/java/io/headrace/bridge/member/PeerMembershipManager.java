@@ -112,11 +112,12 @@ public final class PeerMembershipManager {
             Runnable endHandler) {
         BudgetOwner owner = peer.owner();
         boolean isAmple = state.hasAmpleCapacity(owner);
-        int pendingBytes = isAmple ? PeerMembership.MAX_PENDING_BYTES : SMALL_PENDING_BYTES;
-        int batchBytes = isAmple ? peer.batchBytes() : SMALL_BATCH_BYTES;
+        long affordableBytes = Math.max(PeerMembership.MAX_PENDING_BYTES, state.available(owner) / 4);
+        long pendingBytes = isAmple ? Math.min(peer.maxPendingBytes(), affordableBytes) : SMALL_PENDING_BYTES;
+        int batchBytes = isAmple ? (int) Math.min(peer.batchBytes(), pendingBytes / 4) : SMALL_BATCH_BYTES;
         GroupReader<byte[]> groupReader = group(reader)
                 .reader(reader.name, Serializers.bytes())
-                .with(options.withMaxPending(PeerMembership.MAX_PENDING_EVENTS, pendingBytes));
+                .with(options.withMaxPending(peer.maxPendingEvents(), pendingBytes));
         long bufferBytes = pendingBytes + 4L * batchBytes;
         MemoryLimiter.Reservation memory = state.reserve(owner, bufferBytes);
         reservations.add(memory);

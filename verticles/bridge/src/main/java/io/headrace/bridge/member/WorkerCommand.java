@@ -51,9 +51,17 @@ public sealed interface WorkerCommand {
     /**
      * Answers deliveries.
      *
+     * @param account the worker's account, which must be the one that has fetched the deliveries
      * @param reason for {@link Kind#NACK}, a JSON object with the fields of {@link PeerMessage#error}
+     * @param isAuthorized false to ask for the {@link WorkerReply.Permissions} that the answer needs, instead of applying it
      */
-    record Answer(String group, Kind kind, List<String> deliveries, String reason) implements WorkerCommand {}
+    record Answer(String group, String account, Kind kind, List<String> deliveries, String reason, boolean isAuthorized)
+            implements WorkerCommand {
+        /** Returns this answer for a worker that has the permissions. */
+        public Answer authorized() {
+            return new Answer(group, account, kind, deliveries, reason, true);
+        }
+    }
 
     /** The kinds of answers, which correspond to the methods of {@code Delivery}. */
     enum Kind {

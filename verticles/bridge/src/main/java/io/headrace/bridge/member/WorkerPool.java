@@ -1,14 +1,15 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.protocol.PeerFailure;
 import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.Event;
+import io.headrace.client.FailurePolicy;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.LargeValueEncoder;
 import io.headrace.formats.ProblemException;
+import io.headrace.platform.LogLimiter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -45,12 +46,22 @@ final class WorkerPool implements MemberPeer {
     /** A pool without a fetch or a delivery gives its segments to the other members after this time. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** The member reports lost data only once, so the report waits for workers that fetch rarely. */
-    private static final long LOSS_REPORT_NANOS = TimeUnit.DAYS.toNanos(1);
+    /** The member reports lost data and a failed event only once, so these reports wait for workers that fetch rarely. */
+    private static final long REPORT_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    private static final int DATA_LOST = 410;
+    private static final int EVENT_FAILED = 422;
+
+    // Many workers share these limits, so they are those of a Java consumer.
+    private static final int MAX_PENDING_EVENTS = 10_000;
+    private static final int MAX_PENDING_BYTES = 16 << 20;
+
+    /** A reply ends once it has this size. */
+    private static final int REPLY_BYTES = 1 << 20;
 
     private static final long TICK_MILLIS = 500;
 
-    private record QueuedEvent(byte[] json, Promise<Void> taken) {}
+    private record QueuedEvent(ByteBuf json, Promise<Void> taken) {}
 
     private record WaitingFetch(int max, Duration ackTimeout, Promise<WorkerReply> reply) {}
 
@@ -62,8 +73,10 @@ final class WorkerPool implements MemberPeer {
 
     private final Context context;
     private final BudgetOwner owner;
+    private final FailurePolicy onFailure;
     private final String deliveryPrefix;
     private final Runnable closeHandler;
+    private final LogLimiter log;
     private final long timer;
 
     private final Set<WaitingFetch> waiting = new LinkedHashSet<>();
@@ -94,11 +107,19 @@ final class WorkerPool implements MemberPeer {
      * @param deliveryPrefix identifies this node in the delivery IDs that workers see
      * @param closeHandler called once when the pool accepts no more commands
      */
-    WorkerPool(Context context, BudgetOwner owner, String deliveryPrefix, Runnable closeHandler) {
+    WorkerPool(
+            Context context,
+            BudgetOwner owner,
+            FailurePolicy onFailure,
+            String deliveryPrefix,
+            LogLimiter log,
+            Runnable closeHandler) {
         this.context = context;
         this.owner = owner;
+        this.onFailure = onFailure;
         this.deliveryPrefix = deliveryPrefix;
         this.closeHandler = closeHandler;
+        this.log = log;
         this.timer = context.owner().setPeriodic(TICK_MILLIS, id -> tick());
     }
 
@@ -140,7 +161,7 @@ final class WorkerPool implements MemberPeer {
         }
         WorkerReply last = outcome;
         if (last != null) {
-            close();
+            onReported();
             return Future.succeededFuture(last);
         }
         WaitingFetch fetch =
@@ -191,23 +212,43 @@ final class WorkerPool implements MemberPeer {
         member.permit(missing);
     }
 
-    /** The membership's limit on unacknowledged bytes also bounds the reply. */
     private void serve(WaitingFetch fetch, PeerMembership member) {
         List<String> deliveries = new ArrayList<>();
         List<ByteBuf> events = new ArrayList<>();
-        for (String delivery : queued.keySet().stream().limit(fetch.max).toList()) {
+        long bytes = 0;
+        while (!queued.isEmpty() && events.size() < fetch.max && bytes < REPLY_BYTES) {
+            String delivery = queued.keySet().iterator().next();
+            ByteBuf json = take(delivery);
+            bytes += json.readableBytes();
             leases.put(delivery, new Lease(fetch.ackTimeout));
             member.extendTimeout(delivery);
             deliveries.add(deliveryPrefix + delivery);
-            events.add(Unpooled.wrappedBuffer(take(delivery)));
+            events.add(json);
         }
         reply(fetch, new WorkerReply.Fetched(deliveries, events, Set.copyOf(readStreams), false));
     }
 
-    private byte[] take(String delivery) {
+    private ByteBuf take(String delivery) {
         QueuedEvent event = Objects.requireNonNull(queued.remove(delivery));
         event.taken.complete();
         return event.json;
+    }
+
+    /** Returns whether a worker has yet to answer a delivery of this pool. */
+    boolean awaits(String deliveryId) {
+        return leases.containsKey(withoutPrefix(deliveryId));
+    }
+
+    private String withoutPrefix(String deliveryId) {
+        return deliveryId.startsWith(deliveryPrefix) ? deliveryId.substring(deliveryPrefix.length()) : "";
+    }
+
+    /** Adds the streams that the pool reads and writes for its workers. */
+    void addStreams(Set<String> read, Set<String> written) {
+        read.addAll(readStreams);
+        if (onFailure instanceof FailurePolicy.SendToDeadLetters policy) {
+            written.add(policy.stream().toString());
+        }
     }
 
     /**
@@ -217,7 +258,7 @@ final class WorkerPool implements MemberPeer {
      * @return false if the delivery is unknown, already answered or stale
      */
     boolean answer(String deliveryId, WorkerCommand.Kind kind, Exception error) {
-        String delivery = deliveryId.startsWith(deliveryPrefix) ? deliveryId.substring(deliveryPrefix.length()) : "";
+        String delivery = withoutPrefix(deliveryId);
         Lease lease = leases.remove(delivery);
         if (lease == null) {
             return false;
@@ -255,8 +296,8 @@ final class WorkerPool implements MemberPeer {
                     new PeerFailure("the worker did not answer within "
                             + lease.getValue().timeout.toSeconds() + " seconds"));
         }
-        boolean hasLostData = outcome instanceof WorkerReply.Failure failure && failure.status() == 410;
-        if (waiting.isEmpty() && now - lastUseNanos >= (hasLostData ? LOSS_REPORT_NANOS : IDLE_NANOS)) {
+        boolean hasReport = hasFailedWith(DATA_LOST) || hasFailedWith(EVENT_FAILED);
+        if (waiting.isEmpty() && now - lastUseNanos >= (hasReport ? REPORT_NANOS : IDLE_NANOS)) {
             if (leases.isEmpty()) {
                 close();
             } else {
@@ -290,8 +331,19 @@ final class WorkerPool implements MemberPeer {
         outcome = result;
         if (!waiting.isEmpty()) {
             replyToAll(result);
+            onReported();
+        }
+    }
+
+    /** After a failed event, a new member would repeat the events that the other workers are still processing, out of order. */
+    private void onReported() {
+        if (leases.isEmpty() || !hasFailedWith(EVENT_FAILED)) {
             close();
         }
+    }
+
+    private boolean hasFailedWith(int status) {
+        return outcome instanceof WorkerReply.Failure failure && failure.status() == status;
     }
 
     @Override
@@ -317,7 +369,7 @@ final class WorkerPool implements MemberPeer {
             // Lets the events that are already queued on the event loop join the same reply.
             context.runOnContext(nothing -> dispatch());
         }
-        QueuedEvent event = new QueuedEvent(json, Promise.promise());
+        QueuedEvent event = new QueuedEvent(Unpooled.wrappedBuffer(json), Promise.promise());
         queued.put(delivery, event);
         permits--;
         return event.taken.future();
@@ -348,7 +400,15 @@ final class WorkerPool implements MemberPeer {
 
     @Override
     public void sendError(String id, Throwable cause) {
-        end(WorkerPoolManager.toFailure(cause));
+        WorkerReply.Failure failure = WorkerPoolManager.toFailure(cause);
+        if (failure.status() == DATA_LOST || failure.status() == EVENT_FAILED) {
+            log.warn(
+                    "Reader {} of the HTTP workers of {} has left its group: {}",
+                    id,
+                    owner.account(),
+                    failure.detail());
+        }
+        end(failure);
     }
 
     @Override
@@ -367,14 +427,25 @@ final class WorkerPool implements MemberPeer {
         return Future.succeededFuture();
     }
 
+    /** The member does not read the key of an event that exceeds a batch, so such events are delivered one at a time. */
     @Override
     public int batchBytes() {
-        return EventFlow.BATCH_BYTES;
+        return REPLY_BYTES;
     }
 
     @Override
     public boolean isFull() {
         return waiting.isEmpty();
+    }
+
+    @Override
+    public int maxPendingEvents() {
+        return MAX_PENDING_EVENTS;
+    }
+
+    @Override
+    public int maxPendingBytes() {
+        return MAX_PENDING_BYTES;
     }
 
     @Override

@@ -8,12 +8,14 @@ import io.headrace.client.ConsumerOptions;
 import io.headrace.client.StreamName;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.ProblemException;
+import io.headrace.platform.LogLimiter;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,10 +29,13 @@ public final class WorkerPoolManager {
     /** The longest timeout of a worker's delivery. The member's own timeout is longer, because it would end the pool. */
     public static final Duration MAX_ACK_TIMEOUT = Duration.ofHours(12);
 
+    private static final int LOG_LINES_PER_INTERVAL = 5;
+
     private final Context context;
     private final PeerMembershipManager memberships;
     private final MemoryLimiter state;
     private final String node;
+    private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
 
     /** Keyed by group, and then by {@link WorkerCommand.Fetch#poolKey}. */
     private final Map<String, Map<String, WorkerPool>> pools = new HashMap<>();
@@ -83,13 +88,14 @@ public final class WorkerPoolManager {
         var reader = new PeerMembershipManager.Reader(StreamName.of(group), "workers-" + digest(key + node));
         ConsumerOptions options = request.consumerOptions().withAckTimeout(MAX_ACK_TIMEOUT.multipliedBy(2));
         MemoryLimiter.Reservation memory = state.reserve(request.owner(), PeerLimits.SUBSCRIPTION_BYTES);
-        WorkerPool pool = new WorkerPool(context, request.owner(), deliveryPrefix(node), () -> {
-            memory.release();
-            pools.computeIfPresent(group, (name, ofGroup) -> {
-                ofGroup.remove(key);
-                return ofGroup.isEmpty() ? null : ofGroup;
-            });
-        });
+        WorkerPool pool =
+                new WorkerPool(context, request.owner(), options.onFailure(), deliveryPrefix(node), log, () -> {
+                    memory.release();
+                    pools.computeIfPresent(group, (name, ofGroup) -> {
+                        ofGroup.remove(key);
+                        return ofGroup.isEmpty() ? null : ofGroup;
+                    });
+                });
         pools.computeIfAbsent(group, name -> new HashMap<>()).put(key, pool);
         // All streams are authorized in advance, because no worker may be waiting when the member acquires a segment.
         memberships
@@ -113,8 +119,15 @@ public final class WorkerPoolManager {
 
     private WorkerReply answer(WorkerCommand.Answer answer) {
         Exception error = PeerMessage.parse(answer.reason()).error();
-        List<WorkerPool> candidates =
-                List.copyOf(pools.getOrDefault(answer.group(), Map.of()).values());
+        List<WorkerPool> candidates = pools.getOrDefault(answer.group(), Map.of()).values().stream()
+                .filter(pool -> pool.owner().account().equals(answer.account()))
+                .filter(pool -> answer.deliveries().stream().anyMatch(pool::awaits))
+                .toList();
+        if (!answer.isAuthorized()) {
+            WorkerReply.Permissions needed = new WorkerReply.Permissions(new HashSet<>(), new HashSet<>());
+            candidates.forEach(pool -> pool.addStreams(needed.read(), needed.written()));
+            return needed;
+        }
         List<String> stale = new ArrayList<>();
         for (String delivery : answer.deliveries()) {
             if (candidates.stream().noneMatch(pool -> pool.answer(delivery, answer.kind(), error))) {
@@ -124,7 +137,7 @@ public final class WorkerPoolManager {
         return new WorkerReply.Answered(stale);
     }
 
-    static WorkerReply toFailure(Throwable cause) {
+    static WorkerReply.Failure toFailure(Throwable cause) {
         if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
             return new WorkerReply.Failure(problem.status(), String.valueOf(problem.getMessage()));
         }

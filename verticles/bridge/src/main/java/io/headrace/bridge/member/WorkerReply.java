@@ -17,8 +17,11 @@ public sealed interface WorkerReply {
     record Fetched(List<String> deliveries, List<ByteBuf> events, Set<String> streams, boolean hasEnded)
             implements WorkerReply {}
 
-    /** @param stale the deliveries for which the answer had no effect */
+    /** The result of an answer, with the deliveries for which it had no effect. */
     record Answered(List<String> stale) implements WorkerReply {}
+
+    /** The streams that a worker must be allowed to read and to write, as {@code scope/name}. */
+    record Permissions(Set<String> read, Set<String> written) implements WorkerReply {}
 
     /** An error for the worker, with its HTTP status. */
     record Failure(int status, String detail) implements WorkerReply {}

@@ -67,7 +67,6 @@ public final class DataApi implements SocketEnvironment {
     private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
     private static final long LINK_CHECK_MILLIS = 500;
 
-    private final HeadraceClient client;
     private final Context context;
     private final DataOptions options;
     private final HttpAuthHandler auth;
@@ -98,7 +97,6 @@ public final class DataApi implements SocketEnvironment {
         this.state = node.state;
         OwnerMonitor owners = router.owners();
         state.reportTo(owners::register);
-        this.client = client;
         this.context = context;
         this.options = node.options();
         this.publisher = new GatewayPublisher(

@@ -103,15 +103,40 @@ public final class WorkerRoutes {
         }
         // Rejects invalid fields with their names.
         var unused = PeerMessage.of(body).error();
+        // A worker that has lost a permission may still finish its events, but neither keep them nor cause dead
+        // letters.
+        boolean isAuthorized =
+                !auth.isEnabled() || kind == WorkerCommand.Kind.ACK || kind == WorkerCommand.Kind.RELEASE;
         List<Future<List<String>>> results = new ArrayList<>();
         deliveries.stream()
                 .collect(Collectors.groupingBy(bus::nodeOf))
-                .forEach((node, ofNode) ->
-                        results.add(bus.send(loop, node, new WorkerCommand.Answer(groupOf(context), kind, ofNode, json))
-                                .map(reply -> ((WorkerReply.Answered) requireSuccess(reply)).stale())));
+                .forEach((node, ofNode) -> results.add(send(
+                        context,
+                        node,
+                        new WorkerCommand.Answer(
+                                groupOf(context), accountOf(context), kind, ofNode, json, isAuthorized))));
         return Future.all(results).map(all -> results.stream()
                 .flatMap(stale -> stale.result().stream())
                 .toList());
+    }
+
+    private Future<List<String>> send(RoutingContext context, String node, WorkerCommand.Answer answer) {
+        return bus.send(loop, node, answer).compose(reply -> {
+            if (requireSuccess(reply) instanceof WorkerReply.Permissions needed) {
+                needed.read()
+                        .forEach(stream ->
+                                HttpAuthHandler.require(context, on(Operation.READ_STREAM, StreamName.of(stream))));
+                needed.written()
+                        .forEach(stream ->
+                                HttpAuthHandler.require(context, on(Operation.WRITE_STREAM, StreamName.of(stream))));
+                return send(context, node, answer.authorized());
+            }
+            return Future.succeededFuture(((WorkerReply.Answered) reply).stale());
+        });
+    }
+
+    private static String accountOf(RoutingContext context) {
+        return HttpAuthHandler.ownerOf(context).account();
     }
 
     private static WorkerReply requireSuccess(WorkerReply reply) {
@@ -172,8 +197,8 @@ public final class WorkerRoutes {
                     options,
                     max,
                     Math.max(1, Math.min(ROUND_MILLIS, remainingMillis)),
-                    byPermission.get(true),
-                    byPermission.get(false));
+                    byPermission.getOrDefault(true, Set.of()),
+                    byPermission.getOrDefault(false, Set.of()));
             String node = bus.nodeOf(fetch);
             bus.send(loop, node, fetch)
                     .map(reply -> {
@@ -210,7 +235,10 @@ public final class WorkerRoutes {
         private void release(String node, List<String> deliveries) {
             if (!deliveries.isEmpty()) {
                 var unused = bus.send(
-                        loop, node, new WorkerCommand.Answer(group, WorkerCommand.Kind.RELEASE, deliveries, ""));
+                        loop,
+                        node,
+                        new WorkerCommand.Answer(
+                                group, accountOf(context), WorkerCommand.Kind.RELEASE, deliveries, "", true));
             }
         }
     }

@@ -1,13 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.socket;
 
-import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.protocol.SocketFrame;
 import io.headrace.client.Event;
-import io.headrace.codecs.flow.BudgetOwner;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -42,11 +40,6 @@ public interface SocketPeer extends MemberPeer {
      * @param bytes the decoded size of the message, or 0 once it has been admitted
      */
     void setAwaitingCapacity(long bytes);
-
-    /** Returns the owner of the connection's next reservations. */
-    default BudgetOwner owner() {
-        return ConnectionOwner.of(channel());
-    }
 
     /** Counts a controller call as in-flight bytes until it completes. */
     default <T> Future<T> trackCall(Future<T> call) {
