@@ -93,7 +93,7 @@ final class RoutineOperationsTest {
         try (TestServer server = TestServer.in(data)) {
             create(server, deleted);
             create(server, kept);
-            run(server, "stream", "create", "s/small");
+            run(server, "stream", "create", "s/small", "--format", "values");
             run(
                     server,
                     "write",
@@ -391,7 +391,7 @@ final class RoutineOperationsTest {
 
     private void create(TestServer server, MarkedSegment segment) throws IOException {
         run(server, "scope", "create", "--if-absent", "s");
-        run(server, "stream", "create", segment.stream(), "--segments", "1");
+        run(server, "stream", "create", segment.stream(), "--format", "values", "--segments", "1");
         append(server, segment);
     }
 

@@ -263,7 +263,7 @@ final class WriteOnceStorageTest {
 
     private MarkedSegment write(String stream) throws IOException {
         run(0, "scope", "create", "--if-absent", "s");
-        run(0, "stream", "create", stream, "--segments", "1");
+        run(0, "stream", "create", stream, "--format", "values", "--segments", "1");
         MarkedSegment segment = new MarkedSegment(stream);
         segment.append(client, EVENTS);
         return segment;

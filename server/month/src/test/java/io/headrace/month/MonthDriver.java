@@ -9,6 +9,7 @@ import io.headrace.client.ReaderGroupConfiguration.Retention;
 import io.headrace.client.RetentionPolicy;
 import io.headrace.client.ScalingPolicy;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import java.nio.file.Path;
@@ -98,8 +99,13 @@ final class MonthDriver implements AutoCloseable {
     }
 
     private StreamWorkload addStream(String name, StreamConfiguration configuration) {
+        // The streams have plain Pravega readers.
         StreamWorkload workload = new StreamWorkload(
-                new StreamName(SCOPE, name), configuration, fleet.client, clock, new Random(random.nextLong()));
+                new StreamName(SCOPE, name),
+                configuration.withFormat(StreamFormat.VALUES),
+                fleet.client,
+                clock,
+                new Random(random.nextLong()));
 
         workloads.add(workload);
         return workload;

@@ -76,11 +76,12 @@ final class StreamCommandsTest extends CommandTest {
         ok("stream update " + stream + " --timestamp-aggregation-timeout 5min");
         JsonObject described =
                 ok("stream describe --measure 0s -o json " + stream).json();
+        assertThat(described.getString("format")).isEqualTo("records");
         assertThat(described.getString("scaling"))
                 .isEqualTo("1000 events/s per segment, scale factor 2, at least 3 segments");
         assertThat(described.getString("retention")).isEqualTo("10.0 GB, at most 20.0 GB");
         assertThat(described.getInteger("timestampAggregationTimeout")).isEqualTo(300_000);
-        assertThat(described.getJsonArray("tags")).containsExactly("x");
+        assertThat(described.getJsonArray("tags")).containsExactly("headrace.whole-events", "x");
         assertThat(ok("stream list --tag x " + scope).out()).contains(stream);
         assertThat(ok("stream list --tag y " + scope).err()).contains("headrace stream create");
         JsonObject scaling = ok("stream scaling -o json " + stream).json();

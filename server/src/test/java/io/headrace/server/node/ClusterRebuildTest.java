@@ -358,7 +358,7 @@ final class ClusterRebuildTest {
     void storesNewEventsOfProducersWhoseEntriesAreOutdatedOrLost() throws Exception {
         cluster.createStream("shop/outdated");
         cluster.createStream("shop/lost");
-        cluster.expect(0, "stream create shop/wide --segments 2");
+        cluster.expect(0, "stream create shop/wide --format values --segments 2");
         produce("outdated", 1, 2, "old");
         Path earlier = restartAndCopyCheckpoints();
 

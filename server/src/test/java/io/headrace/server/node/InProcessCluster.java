@@ -226,7 +226,7 @@ public final class InProcessCluster implements AutoCloseable {
 
     void createStream(String stream) {
         expect(0, "scope create --if-absent " + stream.substring(0, stream.indexOf('/')));
-        expect(0, "stream create " + stream);
+        expect(0, "stream create --format values " + stream);
     }
 
     /** Returns the events {@code from} (inclusive) to {@code to} (exclusive), one per line. */

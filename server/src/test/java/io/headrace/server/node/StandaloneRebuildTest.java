@@ -101,8 +101,8 @@ final class StandaloneRebuildTest {
 
     private void populate() {
         run("scope create shop");
-        run("stream create shop/orders");
-        run("stream create shop/small");
+        run("stream create shop/orders --format values");
+        run("stream create shop/small --format values");
         run("kvt create shop/prices");
         run("kvt put shop/prices tea 3");
         run("reader-group create shop/billing shop/small");
@@ -174,8 +174,8 @@ final class StandaloneRebuildTest {
             TestServer server = start("lost", Map.of("tier2", tier2, "tier2-delay", "100ms"));
             try (server) {
                 run("scope create shop");
-                run("stream create shop/small");
-                run("stream create shop/orders");
+                run("stream create shop/small --format values");
+                run("stream create shop/orders --format values");
                 run(0, "write shop/small", events(0, 1));
                 run(0, "write shop/orders", events(0, 2_000));
 

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.connector.HeadraceServer;
@@ -166,7 +166,9 @@ abstract class FlinkSourceTestBase {
 
     StreamName createStream(String name, int segments) {
         StreamName stream = new StreamName(scope, name);
-        admin.createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)).ignoreElement().blockingAwait();
+        admin.createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
+                .ignoreElement()
+                .blockingAwait();
         if (segments > 1) {
             scale(stream, segments);
         }

@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.headrace.client.StreamFormat;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.reactivex.rxjava3.core.Flowable;
@@ -47,7 +47,8 @@ final class KeyedStreamFixture {
     static void create(HeadraceClient client, StreamName stream) {
         client.administration()
                 .createScope(stream.scope())
-                .flatMap(created -> client.administration().createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)))
+                .flatMap(created -> client.administration()
+                        .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .blockingAwait();
     }

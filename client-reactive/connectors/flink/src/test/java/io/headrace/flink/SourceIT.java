@@ -1,7 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
-import io.headrace.client.StreamFormat;
 import static io.headrace.connector.SecondBoundary.awaitNextSecond;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectorLogCapture;
 import java.io.ByteArrayOutputStream;
@@ -115,7 +115,9 @@ final class SourceIT extends FlinkSourceTestBase {
     void runsDocumentedExample(@TempDir Path classes) throws Exception {
         admin.createScope("demo").ignoreElement().blockingAwait();
         StreamName words = new StreamName("demo", "words");
-        admin.createStream(words, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES)).ignoreElement().blockingAwait();
+        admin.createStream(words, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
+                .ignoreElement()
+                .blockingAwait();
         List.of("to", "be", "or", "not").forEach(word -> write(words, word));
         Path root = Path.of("../../..");
         Path job = root.resolve("client-reactive/examples/flink/ReadWords.java");

@@ -1,13 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
-import io.headrace.client.StreamFormat;
 import io.headrace.client.Administration;
 import io.headrace.client.Event;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.admin.OpenTransaction;
 import io.headrace.connector.HeadraceServer;
@@ -59,7 +59,8 @@ abstract class SparkTest {
         StreamName stream = new StreamName("shop", name);
         ADMIN.createScope(stream.scope())
                 .ignoreElement()
-                .andThen(ADMIN.createStream(stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES)))
+                .andThen(ADMIN.createStream(
+                        stream, StreamConfiguration.fixed(segments).withFormat(StreamFormat.VALUES)))
                 .ignoreElement()
                 .blockingAwait();
         return stream;

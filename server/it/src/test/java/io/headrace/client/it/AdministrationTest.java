@@ -59,13 +59,14 @@ final class AdministrationTest extends ClientTest {
         assertThat(admin.createStream(stream, settings).blockingGet()).isTrue();
         assertThat(admin.createStream(stream, settings).blockingGet()).isFalse();
         assertThat(admin.streamExists(stream).blockingGet()).isTrue();
-        assertThat(admin.configuration(stream).blockingGet()).isEqualTo(settings);
+        assertThat(admin.configuration(stream).blockingGet())
+                .isEqualTo(settings.withTags("x", "y", "headrace.whole-events"));
 
         StreamConfiguration other = StreamConfiguration.of(new ScalingPolicy.ByDataRate(7, 3, 4))
                 .withRetention(new RetentionPolicy.BySize(1 << 20))
                 .withTags("z");
         admin.updateStream(stream, other).blockingAwait();
-        assertThat(admin.configuration(stream).blockingGet()).isEqualTo(other);
+        assertThat(admin.configuration(stream).blockingGet()).isEqualTo(other.withTags("z", "headrace.whole-events"));
         assertThat(admin.currentSegments(stream).blockingGet()).hasSize(4);
         assertThat(admin.streamsWithTag(scope, "z").toList().blockingGet()).containsExactly(stream);
         assertThat(admin.streamsWithTag(scope, "x").toList().blockingGet()).isEmpty();

@@ -18,6 +18,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StateModel;
 import io.headrace.client.StateSynchronizer;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.TableConfiguration;
@@ -81,7 +82,7 @@ final class ReusedBufferTest {
         client = HeadraceClient.connect(ClientOptions.of(controller).withLoops(1));
         client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
         client.administration()
-                .createStream(stream, StreamConfiguration.fixed(1))
+                .createStream(stream, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
     }

@@ -11,6 +11,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
@@ -73,7 +74,7 @@ final class WriterExpiryTest {
         client = HeadraceClient.connect(controller);
         client.administration().createScope(STREAM.scope()).ignoreElement().blockingAwait();
         client.administration()
-                .createStream(STREAM, StreamConfiguration.fixed(1))
+                .createStream(STREAM, StreamConfiguration.fixed(1).withFormat(StreamFormat.VALUES))
                 .ignoreElement()
                 .blockingAwait();
         Duration deadline = Duration.ofSeconds(HANG_SECONDS);

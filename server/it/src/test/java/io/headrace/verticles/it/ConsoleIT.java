@@ -257,7 +257,6 @@ final class ConsoleIT {
         page.click("New stream");
         page.fill("scopeName", "keyed");
         page.fill("streamName", "orders");
-        page.select("VALUES", "RECORDS");
         page.click("Create stream");
         page.await("location.hash === '#/streams/keyed/orders'");
         page.awaitText("records");

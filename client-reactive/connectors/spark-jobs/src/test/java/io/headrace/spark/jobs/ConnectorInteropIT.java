@@ -73,7 +73,7 @@ final class ConnectorInteropIT {
         List<String> events = events(0, 50);
         Files.write(directory.resolve("events"), events);
         for (String stream : List.of("by-flink", "by-spark", "by-client")) {
-            headrace("stream", "create", "shop/" + stream, "--segments", "3");
+            headrace("stream", "create", "shop/" + stream, "--format", "values", "--segments", "3");
         }
         spark.createDataset(events, Encoders.STRING())
                 .coalesce(1)
@@ -107,8 +107,8 @@ final class ConnectorInteropIT {
 
     @Test
     void deliversEventsAcrossSplitAndMergeInRealTimeMode() throws Exception {
-        headrace("stream", "create", "shop/followed");
-        headrace("stream", "create", "shop/copy");
+        headrace("stream", "create", "shop/followed", "--format", "values");
+        headrace("stream", "create", "shop/copy", "--format", "values");
         StreamingQuery query = spark.readStream()
                 .format("headrace")
                 .option("controller", server.controller())
