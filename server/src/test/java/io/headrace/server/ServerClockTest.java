@@ -13,10 +13,12 @@ import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The retention period is far longer than a test may run, so only the injected clock can end it. */
+@Tag("long")
 final class ServerClockTest {
     private static final StreamName STREAM = StreamName.of("shop/orders");
     private static final Duration RETENTION = Duration.ofHours(1);

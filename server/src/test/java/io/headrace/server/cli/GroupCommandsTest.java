@@ -28,9 +28,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the reader group, table and server-wide commands. */
+@Tag("long")
 final class GroupCommandsTest extends CommandTest {
     @Test
     void describesAndResetsGroup() {

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the commands that find, skip and prevent invalid events. */
+@Tag("long")
 final class InvalidEventsTest extends CommandTest {
     @ParameterizedTest
     @CsvSource({"7b2274223a32317d0a, true", "ff, true", "000000000000000d, false"})
@@ -133,7 +134,6 @@ final class InvalidEventsTest extends CommandTest {
 
     /** A large event has no indexed boundary inside, like old data whose index has been reduced. */
     @Test
-    @Tag("long")
     void reportsAndSkipsLargeEventThatEnclosesRecord() {
         String stream = createStream("t", 1, "before");
         ByteBuf enclosed = Unpooled.buffer().writeZero(20 << 20);
@@ -195,7 +195,6 @@ final class InvalidEventsTest extends CommandTest {
 
     /** The valid stream is truncated between the passes, and is large enough to be staged in pieces that split events. */
     @Test
-    @Tag("long")
     void restoresInvalidEventsExactlyAndReportsThem() throws IOException {
         String invalid = createInvalidRecords();
         StreamName valid = new StreamName(scope, "valid");

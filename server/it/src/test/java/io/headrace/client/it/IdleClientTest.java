@@ -30,9 +30,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests clients that resume after the stream has scaled and their segments were truncated. */
+@Tag("long")
 final class IdleClientTest extends GroupTestBase {
     private static final KeyRange[] UNEVEN = {new KeyRange(0, 0.3), new KeyRange(0.3, 1)};
     private static final KeyRange[] HALVES = {new KeyRange(0, 0.5), new KeyRange(0.5, 1)};

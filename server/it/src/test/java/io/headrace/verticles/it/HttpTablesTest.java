@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests key-value tables over HTTP. */
+@Tag("long")
 final class HttpTablesTest extends GatewayTest {
 
     private String tables() {
@@ -255,7 +256,6 @@ final class HttpTablesTest extends GatewayTest {
     }
 
     @Test
-    @Tag("long")
     void limitsReadAheadForSmallPage() throws Exception {
         createTable("stock", 2, 0);
         for (int i = 10; i < 90; i++) {

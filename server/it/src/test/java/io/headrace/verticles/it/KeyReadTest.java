@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that reads of selected keys are complete, skip other segments, and reveal no other key. */
+@Tag("long")
 final class KeyReadTest extends GatewayTest {
     private static final String FILLER = "x".repeat(100_000);
 
@@ -63,7 +64,6 @@ final class KeyReadTest extends GatewayTest {
     }
 
     @Test
-    @Tag("long")
     void continuesSearchThatReachesScanLimit() throws Exception {
         createRecords(1);
         publish("ann", "1");

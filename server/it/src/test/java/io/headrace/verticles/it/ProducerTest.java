@@ -10,9 +10,11 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that sequenced events are stored exactly once across reconnects, scaling and server restarts. */
+@Tag("long")
 final class ProducerTest extends GatewayTest {
     private static final int KEYS = 5;
 

@@ -78,6 +78,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a producer can add only whole events, and reserved headers only with update permission. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 final class WholeEventsTest {
     private static final String LAST = "last";
 
@@ -115,7 +116,6 @@ final class WholeEventsTest {
     /** The other user shares the connection, and its events lie between the random ones. */
     @ParameterizedTest
     @CsvSource({"sensor,RECORDS", "sensor,VALUES", "admin,RECORDS"})
-    @Tag("long")
     void keepsEventsOfOthersIntactUnderRandomAppends(String user, StreamFormat format) throws Exception {
         long seed = Long.getLong("headrace.seed", 1);
         Random random = new Random(seed);
