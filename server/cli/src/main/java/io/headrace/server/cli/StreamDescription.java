@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -80,8 +81,8 @@ final class StreamDescription {
                 .with("retention", StreamConfigOptions.format(settings.retention()))
                 .with(
                         "tags",
-                        List.copyOf(settings.tags()),
-                        settings.tags().isEmpty() ? "none" : String.join(", ", settings.tags()))
+                        List.copyOf(new TreeSet<>(settings.tags())),
+                        settings.tags().isEmpty() ? "none" : String.join(", ", new TreeSet<>(settings.tags())))
                 .with("currentSegments", current.size())
                 .withBytes(
                         "bytes", ranges.stream().mapToLong(SegmentRange::length).sum());
