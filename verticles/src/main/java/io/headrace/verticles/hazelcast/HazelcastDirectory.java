@@ -112,7 +112,8 @@ public final class HazelcastDirectory implements ApplicationDirectory, AutoClose
             return;
         }
         try {
-            HazelcastMember current = member;
+            HazelcastMember previous = member;
+            HazelcastMember current = previous;
             if (current == null || !current.isRunning()) {
                 stopMember();
                 current = HazelcastMember.start(options, new UpdateForwarder());
@@ -124,7 +125,9 @@ public final class HazelcastDirectory implements ApplicationDirectory, AutoClose
                 leaveForeignCluster(clusterId);
                 return;
             }
-            renew(current);
+            if (current == previous || !expectsMoreNodes(current)) {
+                renew(current);
+            }
             error = Optional.empty();
         } catch (Throwable e) { // Anything that escapes would silently cancel the renewals.
             if (error.isEmpty()) {
@@ -137,6 +140,14 @@ public final class HazelcastDirectory implements ApplicationDirectory, AutoClose
             }
             error = Optional.of(String.valueOf(e.getMessage()));
         }
+    }
+
+    /**
+     * The first write distributes Hazelcast's 271 partitions over the members of that moment, and each later member
+     * triggers their migration. Nodes that start together therefore give each other one renewal interval to join.
+     */
+    private boolean expectsMoreNodes(HazelcastMember current) {
+        return current.nodes().size() < options.peers().get().size();
     }
 
     /** Requests would otherwise be distributed over both clusters. Retrying would only disturb the other cluster. */
