@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * {@linkplain ClusterView#unreachable verdict} from these reports, and evict an unreachable node that still owns partitions.
  *
  * <p>Only a connection attempt counts, because the kernel accepts connections for an overloaded or paused process. A
- * missed ping merely triggers one. A node is reported once attempts have failed for two seconds, or at once if it refuses
+ * missed ping merely triggers one. A node is reported once attempts have failed for 1.5 s, or at once if it refuses
  * a connection, as in Ceph's {@code osd_fast_fail_on_connection_refused}. The report stays until an attempt succeeds, so a
  * node that rejoins receives no partitions before it has been reached.
  *
@@ -34,8 +34,8 @@ public final class FailureDetector implements ClusterRegistry.Listener {
     /** The interval at which {@link #tick} must be called. */
     public static final long TICK_MILLIS = 250;
 
-    /** The timeout for {@link Transport#probe}. It allows for one retransmission of the connection request. */
-    public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+    /** The timeout for {@link Transport#probe}. It allows for the retransmission of the connection request after 1 s. */
+    public static final int CONNECT_TIMEOUT_MILLIS = 1_500;
 
     static final long FAILING_TICKS = CONNECT_TIMEOUT_MILLIS / TICK_MILLIS;
 
