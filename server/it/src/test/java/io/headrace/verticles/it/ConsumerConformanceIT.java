@@ -227,7 +227,9 @@ final class ConsumerConformanceIT {
     private void awaitMembers() {
         members.forEach((kind, deployed) -> eventually("members of " + kind, () -> {
             var shares = group(kind).describe().blockingGet().assignments().values();
-            return shares.size() == deployed.size() && shares.stream().noneMatch(Set::isEmpty);
+            // All HTTP workers share one member.
+            int count = kind == Kind.HTTP ? 1 : deployed.size();
+            return shares.size() == count && shares.stream().noneMatch(Set::isEmpty);
         }));
     }
 

@@ -13,7 +13,11 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.PemTrustOptions;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -31,13 +35,15 @@ import javax.tools.ToolProvider;
 /** Deploys the consumers that the guides list, in each supported way. Every way has its own group and table. */
 final class ExampleConsumers {
     private static final Path ROOT = Path.of("../..");
+    private static final int HTTP_WORKERS_PER_MEMBER = 4;
 
     enum Kind {
         EVENT_LOOP,
         WORKER,
         VIRTUAL_THREAD,
         JAVASCRIPT,
-        EVENT_BUS;
+        EVENT_BUS,
+        HTTP;
 
         /** Returns the kinds that this JDK can run. */
         static List<Kind> available() {
@@ -55,6 +61,8 @@ final class ExampleConsumers {
 
     private final Vertx vertx = Vertx.vertx();
     private final List<ExternalProgram> programs = new ArrayList<>();
+    private final List<HttpWorkers> workers = new ArrayList<>();
+    private final List<RequestOptions> workerGateways;
     private final Path directory;
     private final ClientOptions options;
     private final ProcessBuilder node;
@@ -68,6 +76,11 @@ final class ExampleConsumers {
         compile(listed("verticles/examples/PriceBusConsumer.java", "event-bus.md", "public class"), directory);
         this.classes = new URLClassLoader(new URL[] {directory.toUri().toURL()});
         this.node = installScript(gateways, token);
+        this.workerGateways = gateways.stream()
+                .map(gateway -> new RequestOptions()
+                        .setAbsoluteURI(gateway + "/v1/scopes/shop/readergroups/" + Kind.HTTP.group())
+                        .putHeader("Authorization", "Bearer " + token))
+                .toList();
         vertx.deployVerticle(new BridgeVerticle(HeadraceClient.create(vertx, options)))
                 .await();
     }
@@ -132,6 +145,9 @@ final class ExampleConsumers {
             programs.add(program);
             return () -> assertThat(program.terminate()).as("%s", program).isZero();
         }
+        if (kind == Kind.HTTP) {
+            return startHttpWorkers();
+        }
         BiFunction<String, String, Future<?>> upsert = (key, value) -> {
             CompletableFuture<Void> stored = tables.get(kind).upsert(key, value);
             return switch (kind) {
@@ -151,7 +167,19 @@ final class ExampleConsumers {
         return () -> vertx.undeploy(id).await();
     }
 
+    private HttpWorkers startHttpWorkers() {
+        HttpClient http = vertx.createHttpClient(new HttpClientOptions()
+                .setTrustOptions(new PemTrustOptions()
+                        .addCertPath(options.trust().orElseThrow().toString())));
+        HttpWorkers started =
+                new HttpWorkers(http, workerGateways, HTTP_WORKERS_PER_MEMBER, event -> tables.get(Kind.HTTP)
+                        .upsert(event.getString("key"), event.getString("text")));
+        workers.add(started);
+        return started;
+    }
+
     void close() throws IOException {
+        workers.forEach(HttpWorkers::close);
         programs.forEach(ExternalProgram::close);
         vertx.close().await();
         classes.close();

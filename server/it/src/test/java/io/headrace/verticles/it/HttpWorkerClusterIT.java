@@ -19,9 +19,11 @@ import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.core.Flowable;
-import io.vertx.core.json.JsonArray;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,11 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,21 +48,20 @@ final class HttpWorkerClusterIT {
     private static final int PRODUCTS = 40;
     private static final int VERSIONS = 4;
 
-    private final HttpClient http = HttpClient.newHttpClient();
-    private final AtomicInteger requests = new AtomicInteger();
     private final PriceTable table = new PriceTable();
     private final Map<String, String> expected = new HashMap<>();
 
     /** Holds each worker's first event until all have one. */
-    private final CountDownLatch allBusy = new CountDownLatch(WORKERS);
+    private final CompletableFuture<Void> allBusy = new CompletableFuture<>();
+
+    private final AtomicInteger deliveries = new AtomicInteger();
 
     private List<String> gateways = List.of();
     private volatile String lastDelivery = "";
-    private volatile boolean isOver;
 
     @Test
     void keepsTableCorrectThroughScalingAndFailover(@TempDir Path temporary) throws Exception {
-        ExecutorService threads = Executors.newFixedThreadPool(WORKERS);
+        Vertx vertx = Vertx.vertx();
         try (ProcessCluster cluster = ProcessCluster.start(ClusterSpec.defaults(), temporary, temporary)) {
             List<ReadyLine> nodes =
                     cluster.nodes().stream().map(ServerProcess::awaitReady).toList();
@@ -79,39 +76,54 @@ final class HttpWorkerClusterIT {
                 client.readerGroups("shop")
                         .create("g", ReaderGroupConfiguration.of(PRICES))
                         .blockingGet();
-                ReaderGroup group = client.readerGroups("shop").group("g");
-                List<CompletableFuture<Void>> workers = IntStream.range(0, WORKERS)
-                        .mapToObj(i -> CompletableFuture.runAsync(this::work, threads))
+                List<RequestOptions> groupUrls = gateways.stream()
+                        .map(gateway -> new RequestOptions().setAbsoluteURI(gateway + "/v1/scopes/shop/readergroups/g"))
                         .toList();
-
-                table.rejectedKey = "p0";
-                writeAndAwait(client, workers);
-                client.administration()
-                        .scale(PRICES, Set.of(0L), List.of(new KeyRange(0, 0.5), new KeyRange(0.5, 1)))
-                        .blockingAwait();
-                writeAndAwait(client, workers);
-                assertThat(table.upserts).hasValue(VERSIONS * (expected.size() - 1));
-
-                String member = group.readers().blockingGet().iterator().next();
-                cluster.nodes().get(indexOfPoolNode()).kill();
-                writeAndAwait(client, workers);
-                eventually(
-                        "a member on another node",
-                        () -> !group.readers().blockingGet().contains(member));
-                table.rejectedKey = "";
-                eventually(
-                        "no lag",
-                        () -> group.lag().blockingGet().get(PRICES.toString()).bytes() == 0);
-                assertThat(table.rows).isEqualTo(expected);
-            } finally {
-                isOver = true;
+                HttpClientAgent http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(WORKERS));
+                try (HttpWorkers workers = new HttpWorkers(http, groupUrls, WORKERS, this::process)) {
+                    scaleAndFailOver(cluster, client, workers);
+                }
             }
         } finally {
-            threads.shutdownNow();
+            vertx.close().await();
         }
     }
 
+    private void scaleAndFailOver(ProcessCluster cluster, HeadraceClient client, HttpWorkers workers) throws Exception {
+        ReaderGroup group = client.readerGroups("shop").group("g");
+        table.rejectedKey = "p0";
+        try {
+            writeAndAwait(client, workers);
+        } finally {
+            allBusy.complete(null);
+        }
+        client.administration()
+                .scale(PRICES, Set.of(0L), List.of(new KeyRange(0, 0.5), new KeyRange(0.5, 1)))
+                .blockingAwait();
+        writeAndAwait(client, workers);
+        assertThat(table.upserts).hasValue(VERSIONS * (expected.size() - 1));
+
+        String member = group.readers().blockingGet().iterator().next();
+        cluster.nodes().get(indexOfPoolNode()).kill();
+        writeAndAwait(client, workers);
+        eventually(
+                "a member on another node", () -> !group.readers().blockingGet().contains(member));
+        table.rejectedKey = "";
+        eventually(
+                "no lag", () -> group.lag().blockingGet().get(PRICES.toString()).bytes() == 0);
+        assertThat(table.rows).isEqualTo(expected);
+    }
+
+    private CompletableFuture<Void> process(JsonObject event) {
+        lastDelivery = event.getString("delivery");
+        if (deliveries.incrementAndGet() == WORKERS) {
+            allBusy.complete(null);
+        }
+        return allBusy.thenCompose(released -> table.upsert(event.getString("key"), event.getString("text")));
+    }
+
     private int indexOfPoolNode() throws Exception {
+        HttpClient http = HttpClient.newHttpClient();
         for (int i = 0; ; i++) {
             HttpRequest request = HttpRequest.newBuilder(URI.create(gateways.get(i) + "/health"))
                     .build();
@@ -124,7 +136,7 @@ final class HttpWorkerClusterIT {
         }
     }
 
-    private void writeAndAwait(HeadraceClient client, List<CompletableFuture<Void>> workers) {
+    private void writeAndAwait(HeadraceClient client, HttpWorkers workers) {
         List<StreamRecord<String>> batch = new ArrayList<>();
         for (int i = 0; i < PRODUCTS; i++) {
             String product = "p" + expected.size();
@@ -137,49 +149,10 @@ final class HttpWorkerClusterIT {
                 .writeAll(Flowable.fromIterable(batch))
                 .blockingAwait();
         eventually("all products except the failing one", () -> {
-            workers.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
+            workers.checkRunning();
             return expected.keySet().stream()
                     .allMatch(product ->
                             product.equals("p0") || expected.get(product).equals(table.rows.get(product)));
         });
-    }
-
-    private void work() {
-        try {
-            while (!isOver) {
-                for (Object element : post("fetch", new JsonObject()).getJsonArray("events", new JsonArray())) {
-                    JsonObject event = (JsonObject) element;
-                    lastDelivery = event.getString("delivery");
-                    allBusy.countDown();
-                    allBusy.await();
-                    boolean isStored = table.upsert(event.getString("key"), event.getString("text"))
-                            .handle((stored, error) -> error == null)
-                            .join();
-                    post(isStored ? "ack" : "nack", JsonObject.of("delivery", event.getString("delivery")));
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private JsonObject post(String action, JsonObject body) throws InterruptedException {
-        while (!isOver) {
-            String gateway = gateways.get(requests.getAndIncrement() % gateways.size());
-            HttpRequest request = HttpRequest.newBuilder(
-                            URI.create(gateway + "/v1/scopes/shop/readergroups/g/" + action))
-                    .POST(HttpRequest.BodyPublishers.ofString(body.encode()))
-                    .build();
-            try {
-                HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
-                assertThat(response.statusCode()).as(response.body()).isIn(200, 409, 503);
-                if (response.statusCode() != 503) {
-                    return new JsonObject(response.body());
-                }
-            } catch (IOException e) {
-                // The next gateway is running.
-            }
-        }
-        return new JsonObject();
     }
 }
