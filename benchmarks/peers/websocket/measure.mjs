@@ -1,12 +1,12 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
-// The measurements of benchmarks/run websocket. The servers take turns, and each starts with an empty directory.
+// The measurements of benchmarks/run websocket.
 
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { compare } from './comparison.mjs'
 import { countEvents, cpuMicros, startHeadrace, startNats } from './servers.mjs'
 
 const [work, rounds, home, baseline] = process.argv.slice(2)
@@ -148,35 +148,12 @@ const servers = {
   'NATS JetStream': () => startNats(data),
   ...(baseline && { Baseline: () => startHeadrace(baseline, data) })
 }
-const results = {}
-process.setMaxListeners(0)
-process.on('SIGTERM', () => process.exit(143))
-for (let round = 0; round < rounds; round++) {
-  for (const [name, start] of Object.entries(servers)) {
-    const record = (measurement, value) => {
-      console.error(`${name}: ${measurement}: ${value}`)
-      results[measurement] ??= {}
-      results[measurement][name] = [...(results[measurement][name] ?? []), value].sort((a, b) => a - b)
-    }
-    const server = await start()
-    if (process.env.ONLY === 'tables') await measureWatchers(server, record)
-    else await measurePublishing(server, record, 1, FIRST_WARM_UP_MILLIS)
-    if (!process.env.ONLY) {
-      await measurePublishing(server, record, BATCH, WARM_UP_MILLIS)
-      await measureDelivery(server, record)
-      if (server.health) await measureTenThousand(server, record)
-    }
-    server.child.kill('SIGKILL')
-    await once(server.child, 'exit')
-    rmSync(data, { recursive: true })
+await compare(servers, rounds, data, async (server, record) => {
+  if (process.env.ONLY === 'tables') await measureWatchers(server, record)
+  else await measurePublishing(server, record, 1, FIRST_WARM_UP_MILLIS)
+  if (!process.env.ONLY) {
+    await measurePublishing(server, record, BATCH, WARM_UP_MILLIS)
+    await measureDelivery(server, record)
+    if (server.health) await measureTenThousand(server, record)
   }
-}
-
-const format = value => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-const cell = values =>
-  values ? `${format(values[(values.length - 1) >> 1])} (${format(values[0])}–${format(values.at(-1))})` : ''
-const names = Object.keys(servers)
-console.log(`| Measurement | ${names.join(' | ')} |\n|---|${'---:|'.repeat(names.length)}`)
-for (const [measurement, byServer] of Object.entries(results)) {
-  console.log(`| ${measurement} | ${names.map(name => cell(byServer[name])).join(' | ')} |`)
-}
+})

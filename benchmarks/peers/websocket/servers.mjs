@@ -33,7 +33,7 @@ export function cpuMicros({ child }) {
 }
 
 /** Starts a process, and returns it with the address that it prints when it is ready. */
-function launch(command, args, addressPattern) {
+export function launch(command, args, addressPattern) {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
   process.on('exit', () => child.kill('SIGKILL'))
   return new Promise((resolve, reject) => {
@@ -90,6 +90,8 @@ export async function startHeadrace(home, data) {
   return {
     child,
     health: `http://${address}/health/ready`,
+    post,
+    connect,
     create: (streamName, minSegments, retentionPolicy) =>
       post('scopes/bench/streams', {
         streamName,
