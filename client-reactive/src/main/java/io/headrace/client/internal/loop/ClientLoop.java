@@ -5,6 +5,7 @@ import io.headrace.client.ClosedException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.vertx.ApplicationContexts;
 import io.headrace.client.internal.vertx.EventLoopContexts;
+import io.headrace.client.internal.vertx.UndeploymentGuard;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.wire.MirroredNotice;
 import io.reactivex.rxjava3.core.Completable;
@@ -122,8 +123,10 @@ public final class ClientLoop {
     public Cancellable addDrainHook(Supplier<Future<Void>> task) {
         drainHooks.add(task);
         Runnable unregister = isShared ? ApplicationContexts.closeWithCaller(context.owner(), task) : () -> {};
+        Runnable unguard = isShared ? UndeploymentGuard.runBeforeCallerStops(context.owner(), task) : () -> {};
         return () -> {
             drainHooks.remove(task);
+            unguard.run();
             unregister.run();
         };
     }

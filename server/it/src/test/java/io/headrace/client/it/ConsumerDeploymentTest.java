@@ -37,13 +37,16 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
+import io.vertx.core.eventbus.Message;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -138,6 +141,26 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         undeployed.await();
 
         finishAndAssertAppliedOnce(700);
+    }
+
+    @Test
+    void awaitsEventBusRepliesOfCallsDuringUndeployment() throws Exception {
+        write(input, 0, KEYS);
+        BlockingQueue<Message<String>> requests = new LinkedBlockingQueue<>();
+        vertx.eventBus().<String>consumer("database", requests::add);
+        String deployment = deploy(ThreadingModel.EVENT_LOOP, EventHandler.ofFuture(event -> vertx.eventBus()
+                .request("database", event.value())));
+        eventually(() -> requests.size() == KEYS);
+
+        Future<Void> undeployed = vertx.undeploy(deployment);
+        assertThat(group.readers().blockingGet()).hasSize(1);
+        for (Message<String> request : requests) {
+            applied.add(request.body());
+            request.reply(null);
+        }
+        undeployed.await();
+
+        finishAndAssertAppliedOnce(KEYS);
     }
 
     @Test
