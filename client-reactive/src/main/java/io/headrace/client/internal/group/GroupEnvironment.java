@@ -72,6 +72,10 @@ interface GroupEnvironment {
     /** Tells the controller that the group no longer needs the data before a cut. */
     Future<Void> publishCut(GroupConfig config, StreamCut cut);
 
-    /** Completes a reset whose initiator may have failed. */
-    Future<Void> completeReset();
+    /**
+     * Applies a reset that the controller has stored, because its initiator may have failed.
+     *
+     * @param isOverdue whether to end the pause if the controller has none
+     */
+    Future<Void> completeReset(boolean isOverdue);
 }

@@ -46,8 +46,11 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
-    /** Members complete a reset that exceeds this timeout, because its initiator may have failed. */
+    /** Members end a pause that exceeds this timeout, because the reset's initiator may have failed. */
     private static final Duration RESET_TIMEOUT = GroupResetter.UNMOVED_RELEASE_TIMEOUT.plusSeconds(5);
+
+    /** How often a paused member checks whether the controller has stored the reset. */
+    private static final Duration RESET_CHECK_INTERVAL = Duration.ofSeconds(2);
 
     /** Receives the member's signals. */
     interface Listener {
@@ -110,6 +113,8 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
 
     /** When this member first observed the current reset, or last attempted to complete it. */
     private long resetSinceNanos;
+
+    private long resetCheckNanos;
 
     private Future<Void> publication = Future.succeededFuture();
 
@@ -178,6 +183,7 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
     void start() {
         if (phase == Phase.JOINING) {
             resetSinceNanos = environment.nanoTime();
+            resetCheckNanos = resetSinceNanos;
             restartCheckpointTimer(latest());
             dispatcher.start(this, latest());
             scheduleRenewal();
@@ -511,9 +517,12 @@ final class GroupMember implements EventDispatcher.Owner, GroupReplica.Observer 
         // The previous round of an idle member may be long ago.
         if (!state.updating() || !latest().updating()) {
             resetSinceNanos = now;
-        } else if (now - resetSinceNanos > RESET_TIMEOUT.toNanos()) {
-            resetSinceNanos = now;
-            environment.completeReset().onComplete(ignored -> wakeMember());
+            resetCheckNanos = now;
+        } else if (now - resetCheckNanos > RESET_CHECK_INTERVAL.toNanos()) {
+            boolean isOverdue = now - resetSinceNanos > RESET_TIMEOUT.toNanos();
+            resetSinceNanos = isOverdue ? now : resetSinceNanos;
+            resetCheckNanos = now;
+            environment.completeReset(isOverdue).onComplete(ignored -> wakeMember());
         }
     }
 

@@ -51,6 +51,9 @@ final class GroupResetter {
     /** How long members may take to release the segments of unmoved streams, before the reset fails. */
     static final Duration UNMOVED_RELEASE_TIMEOUT = Duration.ofSeconds(20);
 
+    /** How long members leave a stored reset to its initiator, whose plan is more exact than theirs. */
+    private static final Duration INITIATOR_DELAY = Duration.ofSeconds(2);
+
     /** How long members may take to release the other segments, before they are removed. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -238,20 +241,33 @@ final class GroupResetter {
 
     /** Completes a reset that the controller has stored, or else ends its pause. */
     Future<Void> resolveInterrupted() {
-        return shared.fetch()
-                .compose(state -> calls.get(group.scope(), group.name()).compose(stored -> {
-                    if (stored.generation() <= state.config().generation()) {
-                        return resume(state.config());
-                    }
-                    Set<String> unmoved = streamsAtPosition(state, stored);
-                    return InitialSegments.of(resources, stored)
-                            .compose(
-                                    initial -> apply(new Plan(stored, initial, unmoved, unmoved), stored.generation()),
-                                    // A stream has been deleted since, which must not pause the others forever.
-                                    cause -> cause instanceof NotFoundException
-                                            ? resume(state.config())
-                                            : Future.failedFuture(cause));
-                }));
+        return shared.fetch().compose(state -> calls.get(group.scope(), group.name())
+                .compose(stored -> stored.generation() > state.config().generation()
+                        ? complete(state, stored)
+                        : resume(state.config())));
+    }
+
+    /** Completes a reset that the controller has stored, unless its initiator does so soon. */
+    Future<Void> completeIfStored() {
+        return calls.get(group.scope(), group.name()).compose(stored -> resources
+                .loop()
+                .delay(INITIATOR_DELAY)
+                .compose(elapsed -> shared.fetch())
+                .compose(state ->
+                        state.updating() && stored.generation() > state.config().generation()
+                                ? complete(state, stored)
+                                : Future.succeededFuture()));
+    }
+
+    private Future<Void> complete(GroupState state, GroupConfig stored) {
+        Set<String> unmoved = streamsAtPosition(state, stored);
+        return InitialSegments.of(resources, stored)
+                .compose(
+                        initial -> apply(new Plan(stored, initial, unmoved, unmoved), stored.generation()),
+                        // A stream has been deleted since, which must not pause the others forever.
+                        cause -> cause instanceof NotFoundException
+                                ? resume(state.config())
+                                : Future.failedFuture(cause));
     }
 
     private Future<Void> resume(GroupConfig expected) {

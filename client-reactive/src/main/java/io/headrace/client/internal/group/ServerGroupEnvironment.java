@@ -142,8 +142,9 @@ final class ServerGroupEnvironment implements GroupEnvironment {
     }
 
     @Override
-    public Future<Void> completeReset() {
-        return new GroupResetter(resources, group, replica().shared()).resolveInterrupted();
+    public Future<Void> completeReset(boolean isOverdue) {
+        GroupResetter resetter = new GroupResetter(resources, group, replica().shared());
+        return isOverdue ? resetter.resolveInterrupted() : resetter.completeIfStored();
     }
 
     /** Stops following the state, and fails pending commits. */

@@ -305,9 +305,12 @@ final class SimulatedServer {
         }
 
         @Override
-        public Future<Void> completeReset() {
+        public Future<Void> completeReset(boolean isOverdue) {
             // The initiator of each simulated reset fails before it reaches the controller.
-            return update(state -> List.of(new GroupRecord.SetUpdating(false))).mapEmpty();
+            return isOverdue
+                    ? update(state -> List.of(new GroupRecord.SetUpdating(false)))
+                            .mapEmpty()
+                    : Future.succeededFuture();
         }
 
         @Override
