@@ -46,6 +46,7 @@ sealed interface Row {
     /** Returns the scope that is charged for a row, or an empty string if the row belongs to the partition. */
     static String scopeOf(Row row) {
         StreamName stream = row instanceof SubscriberRow subscriber ? subscriber.name() : streamOf(row);
+        stream = row instanceof FinalCutRow deleted ? deleted.name() : stream;
         if (stream != null) {
             return stream.scope();
         }
@@ -238,6 +239,14 @@ sealed interface Row {
             return new SubscriberRow(name, subscriber, groupId, generation, position);
         }
     }
+
+    /**
+     * Lets the subscribers of a deleted stream tell whether they have missed events. It is removed with the last of them.
+     *
+     * @param lengths the final lengths of segments that have only empty successors
+     */
+    @TypeId(32)
+    record FinalCutRow(StreamName name, StreamCut lengths) implements Row {}
 
     /**
      * A past tail position of a stream, at which retention can truncate later.

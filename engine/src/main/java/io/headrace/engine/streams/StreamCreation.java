@@ -146,7 +146,7 @@ final class StreamCreation implements Workflow {
             ReplyTo<? super StreamReply> replyTo,
             StreamsContext c) {
         StreamData stream = c.state().stream(name);
-        boolean isChecked = configuration.storesRecords() && c.areAppendsChecked();
+        boolean isChecked = configuration.storesRecords() && c.isUpgraded();
         if (stream != null) {
             replyWhenCreated(stream, replyTo, c);
         } else if (isChecked && StreamUpdate.lacksRoomForTag(configuration)) {

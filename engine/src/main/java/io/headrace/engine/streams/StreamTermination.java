@@ -16,8 +16,11 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamReply.Code;
 import io.headrace.engine.streams.api.StreamReply.DeleteStreamStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
+import io.headrace.engine.streams.epochs.Epoch;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Seals and deletes streams. In the SEALING state, open transactions are aborted and pending commits are completed. The
@@ -98,6 +101,9 @@ final class StreamTermination implements Workflow {
                 if (hasMark) {
                     calls.add(WorkflowCalls.to(new StreamCommand.SealStream(name.mark())));
                 }
+                if (needsFinalCut(stream, c)) {
+                    calls.addAll(WorkflowCalls.lengths(name, currentIds(stream)));
+                }
                 return calls;
             }
             if (hasMark) {
@@ -109,6 +115,31 @@ final class StreamTermination implements Workflow {
             }
         }
         return calls;
+    }
+
+    private static boolean needsFinalCut(StreamData stream, StreamsContext c) {
+        return c.isUpgraded() && !c.state().subscribers(stream.name()).isEmpty();
+    }
+
+    private static List<Long> currentIds(StreamData stream) {
+        return stream.current().segments().stream().map(SegmentRange::id).toList();
+    }
+
+    /** Includes the epochs back to the last one that received events, because an idle stream may have scaled since a group stopped. */
+    private static StreamCut finalCut(StreamData stream, CallResults results) {
+        Map<Long, Long> lengths = new HashMap<>(WorkflowCalls.lengths(stream.name(), currentIds(stream), results));
+        for (int number = stream.current().number();
+                number > stream.graph.first() && lengths.size() < StreamTruncation.MAX_CUT_SEGMENTS;
+                number--) {
+            Epoch previous = stream.graph.epoch(number - 1);
+            if (!stream.graph.epoch(number).segments().stream()
+                    .allMatch(segment ->
+                            previous.contains(segment.id()) || lengths.getOrDefault(segment.id(), -1L) == 0)) {
+                break;
+            }
+            previous.segments().forEach(segment -> lengths.computeIfAbsent(segment.id(), stream.sealedSizes::get));
+        }
+        return StreamCut.of(lengths);
     }
 
     @Override
@@ -123,6 +154,9 @@ final class StreamTermination implements Workflow {
             c.notifyWaiters(subject, Event.SEALED, UpdateStreamStatus.SUCCESS);
         } else if (stream.work instanceof DeleteStream delete) {
             if (!delete.markSealed()) {
+                if (needsFinalCut(stream, c)) {
+                    c.put(new Row.FinalCutRow(stream.name(), finalCut(stream, results)));
+                }
                 c.begin(subject, new DeleteStream(true));
             } else {
                 // A mirrored stream can have lower numbers than its predecessor.

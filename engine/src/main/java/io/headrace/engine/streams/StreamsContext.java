@@ -27,7 +27,7 @@ final class StreamsContext {
     private final CheckScheduler checks;
     private final Set<Subject> released;
     private final Supplier<Optional<String>> diskShortage;
-    private final BooleanSupplier areAppendsChecked;
+    private final BooleanSupplier isUpgraded;
 
     /** @param released collects the subjects whose work completes in this turn */
     StreamsContext(
@@ -39,7 +39,7 @@ final class StreamsContext {
             CheckScheduler checks,
             Set<Subject> released,
             Supplier<Optional<String>> diskShortage,
-            BooleanSupplier areAppendsChecked) {
+            BooleanSupplier isUpgraded) {
         this.turn = turn;
         this.state = state;
         this.workflows = workflows;
@@ -48,7 +48,7 @@ final class StreamsContext {
         this.checks = checks;
         this.released = released;
         this.diskShortage = diskShortage;
-        this.areAppendsChecked = areAppendsChecked;
+        this.isUpgraded = isUpgraded;
     }
 
     Turn<StreamCommand, StreamReply> turn() {
@@ -68,9 +68,9 @@ final class StreamsContext {
         return diskShortage.get();
     }
 
-    /** See {@link StreamsMachine#setAppendsChecked}. */
-    boolean areAppendsChecked() {
-        return areAppendsChecked.getAsBoolean();
+    /** See {@link StreamsMachine#setUpgraded}. */
+    boolean isUpgraded() {
+        return isUpgraded.getAsBoolean();
     }
 
     HeapQuota quota() {

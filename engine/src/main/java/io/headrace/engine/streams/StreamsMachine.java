@@ -70,7 +70,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     private final NodeBudget.Share cacheShare;
     private final CheckScheduler checks;
     private Supplier<Optional<String>> diskShortage = Optional::empty;
-    private BooleanSupplier areAppendsChecked = () -> false;
+    private BooleanSupplier isUpgraded = () -> false;
     private final Set<Subject> released = new LinkedHashSet<>();
     private final Set<StreamName> committedLast = new HashSet<>();
 
@@ -176,11 +176,11 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     /**
-     * Adds the {@link StreamConfiguration#WHOLE_EVENTS_TAG} to new streams of records while a supplier, which runs on the
-     * event loop, confirms that all listeners reject incomplete events.
+     * Enables what needs version 0.5.0 on all nodes, while a supplier on the event loop confirms it: new row types, and the
+     * {@link StreamConfiguration#WHOLE_EVENTS_TAG} on new streams of records.
      */
-    public void setAppendsChecked(BooleanSupplier condition) {
-        areAppendsChecked = condition;
+    public void setUpgraded(BooleanSupplier condition) {
+        isUpgraded = condition;
     }
 
     /** Returns a view of the segments that this state refers to, for offline repair. */
@@ -193,8 +193,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
     }
 
     private StreamsContext context(Turn<StreamCommand, StreamReply> turn) {
-        return new StreamsContext(
-                turn, state, workflows, waiters, quota, checks, released, diskShortage, areAppendsChecked);
+        return new StreamsContext(turn, state, workflows, waiters, quota, checks, released, diskShortage, isUpgraded);
     }
 
     private void registerCommands() {
@@ -245,6 +244,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.AbortTransactions.class, prepared::abort);
         commands.put(StreamCommand.NoteTimestamp.class, watermarks::noteTimestamp);
         commands.put(StreamCommand.RemoveWriter.class, watermarks::removeWriter);
+        commands.put(StreamCommand.GetFinalCut.class, subscriptions::finalCut);
         commands.put(StreamCommand.ListSubscribers.class, subscriptions::list);
         commands.put(StreamCommand.UpdateSubscriberCut.class, subscriptions::update);
     }

@@ -48,6 +48,9 @@ final class StreamsState {
     /** Keyed by stream name, then by subscriber. The stream and its scope need not exist. */
     private final Map<StreamName, SortedMap<String, SubscriberRow>> subscribers = new TreeMap<>();
 
+    /** Keyed by the name of a deleted stream. */
+    final Map<StreamName, Row.FinalCutRow> finalCuts = new TreeMap<>();
+
     private final CallOrder calls = new CallOrder();
     private long nextTransaction = 1;
     private long owner;
@@ -155,6 +158,10 @@ final class StreamsState {
         registerMap(GroupRow.class, r -> requireScope(r.scope()).groups, GroupRow::group);
         registerMap(TableRow.class, r -> requireScope(r.scope()).tables, TableRow::table);
         register(SubscriberRow.class, this::putSubscriber, this::removeSubscriber);
+        register(
+                Row.FinalCutRow.class,
+                r -> usage.subtract(finalCuts.put(r.name(), r)),
+                r -> usage.subtract(finalCuts.remove(r.name())));
         register(RetiredRow.class, r -> retired.put(r.name(), r.nextNumber()), r -> retired.evict(r.name()));
         register(
                 RetiredTableRow.class,
@@ -298,6 +305,7 @@ final class StreamsState {
         scopes.values().forEach(scope -> forEachRow(scope, consumer));
         cache.residentStreams().forEach(stream -> stream.forEachRow(consumer));
         subscribers.values().forEach(rows -> rows.values().forEach(consumer));
+        finalCuts.values().forEach(consumer);
         if (!cache.isRestoring()) {
             // These come last: restoring the resident streams must not read keyed rows, and changes the counts.
             scopes.forEach((name, scope) ->

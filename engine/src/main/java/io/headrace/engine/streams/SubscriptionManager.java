@@ -33,6 +33,11 @@ final class SubscriptionManager {
                                 positions(stream, c.state())));
     }
 
+    void finalCut(StreamCommand.GetFinalCut command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        Row.FinalCutRow row = c.state().finalCuts.get(command.stream());
+        c.reply(replyTo, new StreamReply.Cut(row == null ? StreamCut.UNBOUNDED : row.lengths()));
+    }
+
     void add(AddSubscriber command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         StreamData stream = c.state().stream(command.stream());
         SubscriberRow existing = c.state().subscribers(command.stream()).get(command.subscriber());
@@ -80,6 +85,10 @@ final class SubscriptionManager {
         SubscriberRow existing = c.state().subscribers(command.stream()).get(command.subscriber());
         if (existing != null && existing.groupId().equals(command.groupId())) {
             c.remove(existing);
+            Row.FinalCutRow finalCut = c.state().finalCuts.get(command.stream());
+            if (finalCut != null && c.state().subscribers(command.stream()).isEmpty()) {
+                c.remove(finalCut);
+            }
             RetentionManager.onChanged(command.stream(), c);
         }
         c.reply(replyTo, UpdateSubscriberStatus.SUCCESS);

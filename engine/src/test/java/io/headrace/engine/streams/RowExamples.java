@@ -107,6 +107,7 @@ final class RowExamples {
                 new CompletedRow(STREAM, new UUID(1, 2), true, 1004),
                 new GroupRow("s", "group", GroupState.UPDATING, GROUP),
                 new SubscriberRow(STREAM, "s/group", ID, 7, CUT),
+                new Row.FinalCutRow(STREAM, CUT),
                 new SampleRow(STREAM, 1005, CUT, 88),
                 new ColdRow(STREAM, 3, Long.MAX_VALUE),
                 new WriterRow(STREAM, "writer", -1, CUT, true),

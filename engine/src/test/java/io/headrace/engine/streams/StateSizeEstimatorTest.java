@@ -27,6 +27,7 @@ class StateSizeEstimatorTest {
                 .isEqualTo(sum(state))
                 .isPositive();
         RowExamples.rows().stream().filter(Row.SubscriberRow.class::isInstance).forEach(state::remove);
+        RowExamples.rows().stream().filter(Row.FinalCutRow.class::isInstance).forEach(state::remove);
         assertThat(state.residentBytes()).isZero();
     }
 

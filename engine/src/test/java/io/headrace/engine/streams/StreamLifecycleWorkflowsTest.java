@@ -68,7 +68,7 @@ class StreamLifecycleWorkflowsTest {
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(new StreamCommand.CreateStream(S, records));
 
-        rig.machine.setAppendsChecked(() -> true);
+        rig.machine.setUpgraded(() -> true);
         rig.execute(new StreamCommand.CreateStream(S, records));
         rig.execute(new StreamCommand.UpdateStream(S, records));
         rig.execute(new StreamCommand.CreateStream(checked, records));
@@ -92,7 +92,7 @@ class StreamLifecycleWorkflowsTest {
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(new StreamCommand.CreateStream(S, full))).isEqualTo(CreateStreamStatus.SUCCESS);
 
-        rig.machine.setAppendsChecked(() -> true);
+        rig.machine.setUpgraded(() -> true);
         assertThat(rig.execute(new StreamCommand.UpdateStream(S, full))).isEqualTo(UpdateStreamStatus.SUCCESS);
         assertThat(rig.execute(new StreamCommand.CreateStream(checked, full)))
                 .asString()

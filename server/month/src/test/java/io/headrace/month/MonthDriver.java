@@ -52,6 +52,7 @@ final class MonthDriver implements AutoCloseable {
     private final StreamWorkload fixed;
     private final CheckedReader subscriber;
     private final CopyWorkload copies;
+    private final RecreationWorkload recreations;
     private final Deque<String> dailyTokens = new ArrayDeque<>();
     private int splits;
     private int restarts;
@@ -87,6 +88,7 @@ final class MonthDriver implements AutoCloseable {
         fixed.writers.add(fleet.shortLivedWriters(fixed.stream.name, 3));
 
         copies = new CopyWorkload(directory, fleet.options, workloads);
+        recreations = new RecreationWorkload(fleet.client, new Random(seed));
     }
 
     private StreamWorkload addScalingStream(String name, RetentionPolicy retention) throws Exception {
@@ -176,6 +178,7 @@ final class MonthDriver implements AutoCloseable {
             workload.truncate();
             workload.stream.observeHead();
         }
+        recreations.playNight(day);
         copies.runNightly(random);
         if (day == RESTORE_DAY) {
             copies.restoreBackup();
@@ -247,6 +250,7 @@ final class MonthDriver implements AutoCloseable {
     void finish() throws Exception {
         copies.restoreBackup();
         copies.releaseStandby();
+        recreations.finish();
         for (StreamWorkload workload : workloads) {
             workload.finish();
         }

@@ -8,6 +8,7 @@ import io.headrace.codecs.control.DeleteReaderGroupStatus;
 import io.headrace.codecs.control.ReaderGroupConfigResponse;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ReaderGroupInfo;
+import io.headrace.codecs.control.StreamCut;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.SubscriberStreamCut;
 import io.headrace.codecs.control.SubscribersResponse;
@@ -91,6 +92,14 @@ final class GroupProcedures {
                                         .map(cut -> ToProto.cut(FromProto.stream(request), cut))
                                         .toList())
                                 .build()),
+                command(
+                        target,
+                        "getFinalCut",
+                        StreamInfo.getDefaultInstance(),
+                        StreamCut.getDefaultInstance(),
+                        request -> new StreamCommand.GetFinalCut(FromProto.stream(request)),
+                        StreamReply.Cut.class,
+                        (request, reply) -> ToProto.cut(FromProto.stream(request), reply.cut())),
                 command(
                         target,
                         "updateSubscriberStreamCut",

@@ -118,6 +118,7 @@ final class ProcedureActions {
             entry("checkScale", ScaleStatusRequest.class, request -> on(READ_STREAM, request.getStreamInfo())),
             entry("checkStreamExists", StreamInfo.class, request -> on(LOCATE_SEGMENTS, request)),
             entry("getStreamIdentity", StreamInfo.class, request -> on(LOCATE_SEGMENTS, request)),
+            entry("getFinalCut", StreamInfo.class, request -> on(LOCATE_SEGMENTS, request)),
             entry("getStreamConfiguration", StreamInfo.class, request -> on(LOCATE_SEGMENTS, request)),
             entry(
                     "noteTimestampFromWriter",

@@ -42,7 +42,7 @@ final class ProcedureActionsTest {
             """
             getDelegationToken getURI checkScale checkStreamExists getStreamConfiguration getSegmentsImmediatelyFollowing
             getSegmentsImmediatlyFollowing getSegmentsBetween isSegmentValid isStreamCutValid getTimesOfCut getEventsFrom
-            checkTransactionState listCompletedTransactions listOpenTransactions getStreamIdentity getRetainedEpoch
+            checkTransactionState listCompletedTransactions listOpenTransactions getStreamIdentity getFinalCut getRetainedEpoch
             listProducerAttributes
             """,
             "READ_UPDATE on prn::/scope:s/stream:t",

@@ -148,6 +148,20 @@ public final class GroupCalls {
         });
     }
 
+    /**
+     * Fetches the final lengths of those segments of a deleted stream that had only empty successors, by segment ID. The result
+     * is empty if no group constrained the stream's retention, or if the server cannot tell.
+     */
+    public Future<Map<Long, Long>> finalLengths(StreamName stream) {
+        return controller
+                .call(
+                        "getFinalCut",
+                        StreamMetadataCalls.toProto(stream),
+                        io.headrace.codecs.control.StreamCut.getDefaultInstance())
+                .map(reply -> reply.getCutMap())
+                .otherwise(Map.of());
+    }
+
     /** Fetches the groups that constrain a stream's retention, as {@code scope/name}. */
     public Future<List<String>> subscribers(StreamName stream) {
         return listSubscribers(stream).map(SubscribersResponse::getSubscribersList);

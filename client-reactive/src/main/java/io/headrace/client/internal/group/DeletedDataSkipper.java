@@ -8,9 +8,11 @@ import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
+import io.headrace.client.UnavailableException;
 import io.headrace.client.admin.StreamLag.Deleted;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.group.GroupRecord.AcquireSegment;
 import io.headrace.client.internal.group.GroupRecord.AddReader;
 import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
@@ -33,7 +35,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Advances a group past data that was deleted before being read. Skips all deleted segments and streams in one step, up
@@ -48,13 +52,18 @@ final class DeletedDataSkipper {
     private final GroupSuccessorResolver successors;
     private final SortedMap<String, Deleted> deletions = new TreeMap<>();
     private final Set<String> expired = new HashSet<>();
+    private final Set<String> finished = new HashSet<>();
 
     /** The known offsets of the last checkpoint, excluding deleted segments. */
     private final SortedMap<String, Long> checkpoint;
 
+    /** The first unprocessed offsets of the reader that has just left, by segment name. */
+    private final Map<String, Long> unread;
+
     private GroupState state;
 
-    private DeletedDataSkipper(LoopResources resources, GroupState state) {
+    private DeletedDataSkipper(LoopResources resources, GroupState state, Map<String, Long> unread) {
+        this.unread = unread;
         this.resources = resources;
         this.successors = new GroupSuccessorResolver(resources);
         this.checkpoint = new TreeMap<>(state.checkpoints().last());
@@ -67,8 +76,9 @@ final class DeletedDataSkipper {
      * @param state the new group state; unchanged if no data was skipped
      * @param deleted the type of deletion, keyed by {@code scope/stream}
      * @param expired the streams in which the group's position had expired, so that the loss is only assumed
+     * @param finished the deleted streams in which the skipped segments had no unread events
      */
-    record SkipResult(GroupState state, SortedMap<String, Deleted> deleted, Set<String> expired) {
+    record SkipResult(GroupState state, SortedMap<String, Deleted> deleted, Set<String> expired, Set<String> finished) {
 
         /** Returns whether all of the group's streams were deleted. */
         boolean areAllStreamsDeleted() {
@@ -79,7 +89,7 @@ final class DeletedDataSkipper {
         }
 
         /**
-         * Creates the exception that reports the missing data to a reader.
+         * Creates the exception that reports the missing data to a reader, or makes it rejoin if nothing is missing.
          *
          * @param segment the segment in which the reader detected the deletion
          */
@@ -91,6 +101,11 @@ final class DeletedDataSkipper {
             }
             SortedMap<String, Deleted> all = new TreeMap<>(deleted);
             SegmentName.parse(segment).ifPresent(name -> all.putIfAbsent(name.scopedStream(), Deleted.EVENTS));
+            all.keySet().removeAll(finished);
+            if (all.isEmpty()) {
+                return new UnavailableException("stream " + String.join(", ", new TreeSet<>(finished))
+                        + " was deleted after the group had read all its events");
+            }
             List<String> missing = new ArrayList<>();
             all.forEach((stream, deletion) -> missing.add(
                     switch (deletion) {
@@ -106,9 +121,13 @@ final class DeletedDataSkipper {
         }
     }
 
-    /** Computes the resume position for a group that has no readers, or whose reader has just left. */
-    static Future<SkipResult> skip(LoopResources resources, GroupState state) {
-        return skip(resources, state, stream -> true);
+    /**
+     * Computes the resume position for a group whose reader has just left.
+     *
+     * @param unread that reader's first unprocessed offsets, by segment name
+     */
+    static Future<SkipResult> skip(LoopResources resources, GroupState state, Map<String, Long> unread) {
+        return skip(resources, state, unread, stream -> true);
     }
 
     /**
@@ -116,11 +135,12 @@ final class DeletedDataSkipper {
      * detected and reported by their readers. Also adds missing {@link StreamMarkers}.
      */
     static Future<SkipResult> resolveMissingStreams(LoopResources resources, GroupState state) {
-        return skip(resources, state, stream -> !hasSegments(state, stream));
+        return skip(resources, state, Map.of(), stream -> !hasSegments(state, stream));
     }
 
-    private static Future<SkipResult> skip(LoopResources resources, GroupState state, Predicate<String> streamFilter) {
-        DeletedDataSkipper skipper = new DeletedDataSkipper(resources, state);
+    private static Future<SkipResult> skip(
+            LoopResources resources, GroupState state, Map<String, Long> unread, Predicate<String> streamFilter) {
+        DeletedDataSkipper skipper = new DeletedDataSkipper(resources, state, unread);
         Future<Void> done = Future.succeededFuture();
         for (Map.Entry<String, Bounds> stream :
                 state.config().settings().streams().entrySet()) {
@@ -129,7 +149,8 @@ final class DeletedDataSkipper {
                 done = done.compose(before -> skipper.skip(StreamName.of(stream.getKey()), isBounded));
             }
         }
-        return done.map(all -> new SkipResult(skipper.result(state), skipper.deletions, skipper.expired));
+        return done.map(
+                all -> new SkipResult(skipper.result(state), skipper.deletions, skipper.expired, skipper.finished));
     }
 
     /**
@@ -162,6 +183,9 @@ final class DeletedDataSkipper {
         if (isFullyRead && isBounded) {
             return Future.succeededFuture();
         }
+        Map<Long, Long> offsets = new HashMap<>();
+        unassignedSegments(name)
+                .forEach(segment -> offsets.put(id(segment), unread.getOrDefault(segment, offsetIn(segment))));
         return resources
                 .streams()
                 .head(stream)
@@ -186,7 +210,30 @@ final class DeletedDataSkipper {
                         return Future.succeededFuture();
                     }
                     return Future.failedFuture(cause);
-                });
+                })
+                .compose(skipped -> checkFinished(stream, offsets));
+    }
+
+    /** @param offsets the positions in the segments that have been skipped, by segment ID */
+    private Future<Void> checkFinished(StreamName stream, Map<Long, Long> offsets) {
+        Deleted deletion = deletions.get(stream.toString());
+        if (deletion != Deleted.STREAM && deletion != Deleted.FORMER_STREAM) {
+            return Future.succeededFuture();
+        }
+        Future<Map<Long, Long>> lengths = offsets.isEmpty()
+                ? Future.succeededFuture(Map.of())
+                : new GroupCalls(resources.controller()).finalLengths(stream);
+        return lengths.onSuccess(ends -> {
+                    if (offsets.entrySet().stream()
+                            .allMatch(position -> isAtEnd(position.getValue(), ends.get(position.getKey())))) {
+                        finished.add(stream.toString());
+                    }
+                })
+                .mapEmpty();
+    }
+
+    private static boolean isAtEnd(long offset, @Nullable Long length) {
+        return length != null && (offset == length || offset == SegmentPosition.FINISHED);
     }
 
     /**

@@ -22,6 +22,7 @@ import io.reactivex.rxjava3.core.Completable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -238,10 +239,14 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
             return;
         }
         isSkipping = true;
+        Map<String, Long> unread = new HashMap<>();
         member.stop()
                 .compose(stopped -> skip(
-                        state -> state.apply(new RemoveReader(id.toString(), resumeOffsets(state))),
-                        DeletedDataSkipper::skip,
+                        state -> {
+                            unread.putAll(unreadOffsets(state));
+                            return state.apply(new RemoveReader(id.toString(), resumeOffsets(state)));
+                        },
+                        (shared, state) -> DeletedDataSkipper.skip(shared, state, unread),
                         MAX_SKIP_ATTEMPTS))
                 .onComplete(skipped -> fail(skipped.toException(group, segment)), failed -> fail(cause));
     }
@@ -275,6 +280,17 @@ final class GroupSubscription<E, I> extends LoopSubscription<I> implements Group
                                 : skip(change, search, attempts - 1));
             });
         });
+    }
+
+    /** Returns the first unprocessed offsets, which precede the {@link #resumeOffsets} where data was deleted. */
+    private Map<String, Long> unreadOffsets(GroupState state) {
+        Map<String, Long> offsets = member.resumeOffsets(state);
+        for (SegmentLane<E> lane : lanes.all()) {
+            if (lane.isDataDeleted()) {
+                offsets.replace(lane.segment(), lane.offset(), lane.deletedOffset());
+            }
+        }
+        return offsets;
     }
 
     private Map<String, Long> resumeOffsets(GroupState state) {

@@ -36,7 +36,10 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     private SegmentFetcher fetcher;
     private boolean fetcherEnded;
     private boolean isStopped;
-    private boolean isDataDeleted;
+
+    /** The offset of the first deleted event, or -1 if the lane has met no deleted data. */
+    private long deletedOffset = -1;
+
     private boolean isReady;
     private boolean isPaused;
 
@@ -115,7 +118,12 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
      * {@link #offset}.
      */
     public boolean isDataDeleted() {
-        return isDataDeleted;
+        return deletedOffset >= 0;
+    }
+
+    /** Returns the offset at which reading failed, if {@link #isDataDeleted}. */
+    public long deletedOffset() {
+        return deletedOffset;
     }
 
     /** Pauses the lane. Data that arrives while it is paused is buffered. */
@@ -258,7 +266,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
 
     private void onEmptyAndTruncated(TruncatedException truncation) {
         if (!scheduler.options().skipTruncated()) {
-            isDataDeleted = true;
+            deletedOffset = Math.max(0, offset);
             offset = truncation.startOffset() < 0 ? SegmentPosition.FINISHED : truncation.startOffset();
             scheduler.onDataDeleted(this, truncation);
             return;

@@ -393,6 +393,12 @@ public sealed interface StreamCommand {
         }
     }
 
+    /**
+     * Gets the final lengths of those segments of a deleted stream that had only empty successors. Reply: {@link StreamReply.Cut},
+     * which is unbounded unless the stream had subscribers.
+     */
+    record GetFinalCut(StreamName stream) implements OfStream {}
+
     /** Lists a stream's subscribers. Reply: {@link StreamReply.Subscribers}. */
     record ListSubscribers(StreamName stream) implements OfStream {}
 

@@ -24,9 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that reader groups recover when unread data is deleted, and that the reported lag matches the data that the
@@ -174,12 +178,56 @@ final class GroupDeletionTest extends GroupTestBase {
         assertThat(lag(group, stream).bytes()).isZero();
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void continuesSilentlyAfterDeletionOfStreamThatItHasRead(boolean isScaled, boolean isRecreated) {
+        StreamName stream = stream("a", 1);
+        StreamName other = stream("b", 1);
+        createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
+        ReaderGroup group = groups.group("g");
+        write(other, 0, 3);
+        assertThat(readNext(group, 3)).hasSize(3);
+        await(group.readers(), Set::isEmpty);
+        if (isScaled) {
+            admin.scale(other, Set.of(0L), List.of(new KeyRange(0, 0.5), new KeyRange(0.5, 1)))
+                    .blockingAwait();
+        }
+        delete(other);
+        write(isRecreated ? stream("b", 1) : stream, 3, 1);
+        admin.sealStream(stream).blockingAwait();
+        if (isRecreated) {
+            admin.sealStream(other).blockingAwait();
+        }
+
+        assertThat(readToEnd(group)).containsExactly(event(3));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsLastEventOfDeletedStream(boolean isInSuccessor) {
+        StreamName stream = stream("a", 1);
+        StreamName other = stream("b", 1);
+        createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
+        ReaderGroup group = groups.group("g");
+        write(other, 0, 3);
+        assertThat(readNext(group, 3)).hasSize(3);
+        await(group.readers(), Set::isEmpty);
+        if (isInSuccessor) {
+            admin.scale(other, Set.of(0L), List.of(new KeyRange(0, 1))).blockingAwait();
+        }
+        write(other, 3, 1);
+        delete(other);
+
+        assertThat(readUntilFailure(group)).hasMessageContaining(other + " was deleted");
+    }
+
     @Test
     void continuesWithRemainingStreamsAfterDeletion() {
         StreamName stream = stream("a", 1);
         StreamName other = stream("b", 2);
         createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
         ReaderGroup group = groups.group("g");
+        write(other, 0, 1);
         delete(other);
         assertThat(lag(group, other)).isEqualTo(new StreamLag(List.of(), Deleted.STREAM, Optional.empty()));
         assertThat(readUntilFailure(group))
@@ -203,6 +251,7 @@ final class GroupDeletionTest extends GroupTestBase {
         StreamName other = stream("b", 1);
         createGroup("g", fastConfig(stream).withStream(other, Bounds.NONE));
         ReaderGroup group = groups.group("g");
+        write(other, 0, 1);
         delete(other);
         assertThat(readUntilFailure(group)).hasMessageContaining(other + " was deleted");
         write(stream, 0, 2);
