@@ -270,7 +270,7 @@ function Reset({ path, full, refresh }) {
   )
 }
 
-function Readers({ path, members, refresh }) {
+function Readers({ path, members, workers = [], refresh }) {
   const heartbeat = ({ lastHeartbeat, sessionTimeoutSeconds }) =>
     lastHeartbeat !== undefined ? (
       ago(lastHeartbeat)
@@ -289,6 +289,17 @@ function Readers({ path, members, refresh }) {
         }))}
       />
       {members.length > MAX_RESULTS && <p class="quiet">{plural(members.length - MAX_RESULTS, 'reader')} not shown.</p>}
+      {workers.length > 0 && (
+        <Table
+          caption="Workers"
+          headings={['worker', 'shares reader', '#unanswered events']}
+          rows={workers.slice(0, MAX_RESULTS).map((one, i) => ({
+            key: i,
+            cells: [one.reader, one.member, one.unanswered]
+          }))}
+        />
+      )}
+      {workers.length > MAX_RESULTS && <p class="quiet">{plural(workers.length - MAX_RESULTS, 'worker')} not shown.</p>}
       <Collapsible title="Remove a reader">
         <Form
           button="Remove reader"
@@ -410,7 +421,7 @@ export function Group({ scope, name, me }) {
                 format={bytes}
                 lines={[{ name: 'in all segments', values: lags.bytes }]}
               />
-              <Readers path={path} members={group.members} refresh={result.refresh} />
+              <Readers path={path} members={group.members} workers={group.workers} refresh={result.refresh} />
               <h2>Segments</h2>
               <Table
                 caption="Segments"

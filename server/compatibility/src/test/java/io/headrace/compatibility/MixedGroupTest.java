@@ -109,7 +109,7 @@ class MixedGroupTest {
                 .isTrue();
         poller.pollUntil(first, () -> poller.count() == 400);
         writing.get(HANG_SECONDS, TimeUnit.SECONDS);
-        poller.pollUntil(first, () -> ReactiveGroupTest.segmentsByName(group).getOrDefault("socket", 0) > 0);
+        poller.pollUntil(first, () -> socketHasSegments(group));
 
         // Drop the connection with unacknowledged events, then reconnect.
         writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 400, 200));
@@ -120,7 +120,7 @@ class MixedGroupTest {
         ReactiveGroupTest.assertReadOnceInOrder(600, pravegaEvents, reactive.values(), acknowledged);
 
         // Drop the connection again, this time permanently.
-        poller.pollUntil(second, () -> ReactiveGroupTest.segmentsByName(group).getOrDefault("socket", 0) > 0);
+        poller.pollUntil(second, () -> socketHasSegments(group));
         writing = client.runAsync(() -> ReactiveGroupTest.write(writer, 600, 100));
         poller.dropConnection(second);
         poller.pollUntil(null, () -> poller.count() == 700);
@@ -155,6 +155,11 @@ class MixedGroupTest {
             read = reader.readNextEvent(HANG_MILLIS);
         }
         assertThat(read.getEvent()).isEqualTo("second");
+    }
+
+    private static boolean socketHasSegments(ReaderGroup group) {
+        return ReactiveGroupTest.segmentsByName(group).entrySet().stream()
+                .anyMatch(reader -> reader.getKey().startsWith("workers-") && reader.getValue() > 0);
     }
 
     /** Returns whether all three readers own at least one segment. */

@@ -2,6 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.bridge.BridgeVerticle;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.server.Await;
@@ -94,13 +95,13 @@ final class ApplicationBus {
      *
      * @param gatewayClient the client for the bridge, or empty if the node is not a gateway
      */
-    void start(Vertx vertx, Optional<HeadraceClient> gatewayClient, StartedComponents started)
+    void start(Vertx vertx, Optional<HeadraceClient> gatewayClient, WorkerRouter workers, StartedComponents started)
             throws InterruptedException {
         started.add("Hazelcast", directory, HazelcastDirectory::close);
         if (gatewayClient.isPresent()) {
             String id = Await.result(
                     "starting the bridge",
-                    vertx.deployVerticle(new BridgeVerticle(gatewayClient.get())),
+                    vertx.deployVerticle(BridgeVerticle.forNode(gatewayClient.get(), workers)),
                     STARTUP_TIMEOUT);
             started.add("bridge", id, i -> Await.stopped("stopping the bridge", vertx.undeploy(i), SHUTDOWN_TIMEOUT));
             started.add("bridge addresses", directory, ApplicationBus::withdraw);

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.node;
 
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -53,7 +54,6 @@ import io.headrace.server.storage.WriteRateController;
 import io.headrace.verticles.bus.CommandBus;
 import io.headrace.verticles.bus.FailureDetectorVerticle;
 import io.headrace.verticles.bus.LoadBalancerVerticle;
-import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.cluster.AssignmentCoordinator;
 import io.headrace.verticles.cluster.ClusteredVertx;
 import io.headrace.verticles.cluster.FailureDetector;
@@ -61,7 +61,6 @@ import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.cluster.PartitionOwnershipManager;
 import io.headrace.verticles.cluster.RejoinGate;
 import io.headrace.verticles.control.ControlVerticle;
-import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
@@ -217,10 +216,7 @@ public final class ClusterNode {
         all.state.addListener(detector);
         all.state.setLivenessCheck(detector::awaitResponse);
         listeners.redirectSocketsWhile(detector::hasBrokenLink);
-        listeners.setWorkerBus(new WorkerBus(vertx, self.node(), () -> all.state.view().reachableNodes().stream()
-                .filter(node -> node.featureLevel().supports(FeatureLevel.V0_5))
-                .map(NodeInfo::id)
-                .toList()));
+        WorkerRouter workers = listeners.shareWorkerPools(vertx, self.node(), all.state::view);
         logs.setRecoveryListener(host::reopenFailed);
         logs.prober().setLostHosts(name -> detector.failures().values().stream()
                 .anyMatch(failure ->
@@ -285,7 +281,7 @@ public final class ClusterNode {
         started.add("ownership", keeper, k -> ClusterMembership.handOver(registry, nodeInfo, k::shutdown, all.state));
         if (applications.isPresent()) {
             // Components stop in reverse order, so members can still commit their positions when the bridge stops.
-            applications.get().start(vertx, gatewayClient, started);
+            applications.get().start(vertx, gatewayClient, workers, started);
             monitor.reportHazelcast(applications.get()::toJson);
         }
         started.add(

@@ -2,6 +2,7 @@
 package io.headrace.server.node;
 
 import io.headrace.bridge.flow.PeerLimits;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.node.Endpoint;
@@ -33,6 +34,7 @@ import io.headrace.server.security.ServerSecurity;
 import io.headrace.server.settings.Setting;
 import io.headrace.server.settings.Settings;
 import io.headrace.verticles.bus.WorkerBus;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.cluster.NodeInfo;
 import io.headrace.verticles.control.ControlOptions;
 import io.headrace.verticles.control.ControlVerticle;
@@ -283,9 +285,11 @@ public final class Listeners {
         brokenLinkCondition = Optional.of(condition);
     }
 
-    /** See {@link GatewayResources#setWorkerBus}. Call before {@link #startHttp}. */
-    void setWorkerBus(WorkerBus bus) {
-        gateway.setWorkerBus(bus);
+    /** See {@link GatewayResources#shareWorkerPools}. Call before {@link #startHttp}. */
+    WorkerRouter shareWorkerPools(Vertx vertx, String node, Supplier<ClusterView> view) throws InterruptedException {
+        WorkerBus bus = gateway.shareWorkerPools(vertx, node, view);
+        Await.result("starting the worker bus", bus.listen(), OPEN_TIMEOUT);
+        return bus;
     }
 
     private static DataOptions dataOptions(Settings settings) {

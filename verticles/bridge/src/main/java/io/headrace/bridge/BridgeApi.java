@@ -8,8 +8,11 @@ import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
+import io.headrace.bridge.member.LocalWorkerRouter;
 import io.headrace.bridge.member.PeerMembershipManager;
 import io.headrace.bridge.member.PeerMembershipManager.Reader;
+import io.headrace.bridge.member.WorkerPoolManager;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerRegistry;
@@ -20,6 +23,7 @@ import io.headrace.client.StreamCreator;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
@@ -42,6 +46,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,8 +57,14 @@ import org.slf4j.LoggerFactory;
 final class BridgeApi {
     private static final Logger LOG = LoggerFactory.getLogger(BridgeApi.class);
 
-    /** Each member buffers up to {@code PeerMembership.MAX_PENDING_BYTES}. */
+    /** Each member buffers one batch. */
     private static final int MAX_MEMBERS = 128;
+
+    /** The memory of an embedded bridge's pools. */
+    private static final long POOL_BYTES = 256 << 20;
+
+    /** Only an unsecured node runs a bridge, so its members share the pools of all other workers. */
+    private static final BudgetOwner NODE_OWNER = new BudgetOwner(BudgetOwner.ANONYMOUS, "event bus");
 
     private static final int MAX_ADDRESS_LENGTH = 255;
 
@@ -85,9 +96,15 @@ final class BridgeApi {
     private final BridgeNotifier notifier;
     private final BridgeWatchManager tableWatches;
     private final Set<BridgeMember> members = new HashSet<>();
+    private final BudgetOwner owner;
+
+    /** Null if the node runs the pools. */
+    private final @Nullable WorkerPoolManager pools;
+
     private boolean isClosed;
 
-    BridgeApi(HeadraceClient client, Context context) {
+    /** @param nodeRouter reaches the pools of a cluster, or null if the bridge runs its own */
+    BridgeApi(HeadraceClient client, Context context, @Nullable WorkerRouter nodeRouter) {
         this.client = client;
         this.context = context;
         this.budget = new ByteBudget(PeerLimits.BYTES_IN_FLIGHT);
@@ -96,8 +113,20 @@ final class BridgeApi {
         this.creator = client.administration()::createStreamOnAppend;
         this.producers = new ProducerRegistry(client, context, PeerLimits.BYTES_IN_FLIGHT);
         UnsentBytesLimiter unsent = new UnsentBytesLimiter(new ByteBudget(PeerLimits.BYTES_IN_FLIGHT));
+        WorkerRouter router = nodeRouter;
+        if (router == null) {
+            LocalWorkerRouter local = new LocalWorkerRouter("bridge-" + UUID.randomUUID(), 1);
+            this.pools = new WorkerPoolManager(
+                    client, context, new MemoryLimiter("group members", new ByteBudget(POOL_BYTES)), local);
+            local.add(pools);
+            router = local;
+        } else {
+            this.pools = null;
+        }
+        // Embedded bridges do not know each other, so one must not take the pool of another for its predecessor.
+        this.owner = nodeRouter == null ? BudgetOwner.ofAccount(router.self()) : NODE_OWNER;
         this.memberships = new PeerMembershipManager(
-                client, context, new LargeEventFetcher(client, context, unsent), MemoryLimiter.unlimited());
+                client, context, new LargeEventFetcher(client, context, unsent), MemoryLimiter.unlimited(), router);
         this.notifier = new BridgeNotifier(client, context);
         this.tableWatches = new BridgeWatchManager(client, context, unsent);
     }
@@ -116,14 +145,14 @@ final class BridgeApi {
                 register("headrace.watch", notifier::watch));
     }
 
-    void close() {
+    Future<Void> close() {
         isClosed = true;
         List.copyOf(members).forEach(member -> member.remove(stoppedError()));
         notifier.close();
-        memberships.close();
         tableWatches.close();
         publisher.close();
         producers.close();
+        return pools == null ? Future.succeededFuture() : pools.stop();
     }
 
     private static ProblemException stoppedError() {
@@ -264,13 +293,13 @@ final class BridgeApi {
                         throw new ProblemException(
                                 429, "the bridge has reached its limit of " + MAX_MEMBERS + " members");
                     }
-                    BridgeMember member = new BridgeMember(context, address, reader.name(), consumerOptions);
+                    BridgeMember member = new BridgeMember(context, address, reader.name(), consumerOptions, owner);
                     member.attach(memberships.join(
                             reader,
                             consumerOptions,
                             reader.name(),
                             member,
-                            stream -> Future.succeededFuture(),
+                            stream -> {},
                             batchSize,
                             () -> members.remove(member)));
                     members.add(member);

@@ -4,10 +4,11 @@ package io.headrace.bridge;
 import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.member.MemberPeer;
 import io.headrace.bridge.member.PeerMembership;
-import io.headrace.bridge.protocol.PeerFailure;
 import io.headrace.bridge.protocol.PeerMessage;
+import io.headrace.bridge.protocol.Rejection;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Event;
+import io.headrace.codecs.flow.BudgetOwner;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
@@ -57,6 +58,7 @@ final class BridgeMember implements MemberPeer {
     private final String address;
     private final String reader;
     private final ConsumerOptions options;
+    private final BudgetOwner owner;
 
     /** Null before the member has joined and after it has left. */
     private @Nullable PeerMembership membership;
@@ -66,7 +68,8 @@ final class BridgeMember implements MemberPeer {
     private boolean isAwaitingReply;
     private boolean isAwaitingHeartbeat;
 
-    BridgeMember(Context context, String address, String reader, ConsumerOptions options) {
+    BridgeMember(Context context, String address, String reader, ConsumerOptions options, BudgetOwner owner) {
+        this.owner = owner;
         this.context = context;
         this.address = address;
         this.reader = reader;
@@ -191,12 +194,15 @@ final class BridgeMember implements MemberPeer {
                 .map(event -> event.getString(PeerMessage.DELIVERY))
                 .toList();
         if (reply.succeeded()) {
-            Map<String, Exception> errors = parseErrors(reply.result().body(), deliveries);
-            deliveries.forEach(delivery -> member.answer(delivery, errors.get(delivery)));
+            Map<String, Rejection> errors = parseErrors(reply.result().body(), deliveries);
+            deliveries.stream()
+                    .filter(delivery -> !errors.containsKey(delivery))
+                    .forEach(member::ack);
+            errors.forEach(member::nack);
         } else if (hasFailed(reply, ReplyFailure.RECIPIENT_FAILURE)) {
-            Exception error =
-                    new PeerFailure(Objects.requireNonNullElse(reply.cause().getMessage(), "rejected by the reader"));
-            deliveries.forEach(delivery -> member.answer(delivery, error));
+            Rejection error =
+                    Rejection.of(Objects.requireNonNullElse(reply.cause().getMessage(), "rejected by the reader"));
+            deliveries.forEach(delivery -> member.nack(delivery, error));
         } else if (hasFailed(reply, ReplyFailure.TIMEOUT)) {
             remove(new ProblemException(
                     408,
@@ -217,14 +223,14 @@ final class BridgeMember implements MemberPeer {
     }
 
     /** Returns the errors by delivery ID. A reply that is not understood must not acknowledge anything. */
-    private static Map<String, Exception> parseErrors(@Nullable Object reply, List<String> deliveries) {
+    private static Map<String, Rejection> parseErrors(@Nullable Object reply, List<String> deliveries) {
         if (reply == null) {
             return Map.of();
         }
         if (!(reply instanceof JsonObject json)) {
             throw ProblemException.badRequest("reply to a batch must be null or a JsonObject");
         }
-        Map<String, Exception> errors = new HashMap<>();
+        Map<String, Rejection> errors = new HashMap<>();
         for (JsonBody entry :
                 JsonBody.parse(json.encode()).allowOnly(Set.of("nack")).objects("nack")) {
             PeerMessage nack =
@@ -232,7 +238,7 @@ final class BridgeMember implements MemberPeer {
             if (!deliveries.contains(nack.delivery())) {
                 throw entry.badField(PeerMessage.DELIVERY, "must identify an event of the answered batch");
             }
-            errors.put(nack.delivery(), nack.error());
+            errors.put(nack.delivery(), nack.rejection());
         }
         return errors;
     }
@@ -245,6 +251,15 @@ final class BridgeMember implements MemberPeer {
     @Override
     public void sendError(String id, Throwable cause) {
         respond(PeerMessage.errorResponse(id, BridgeApi.toProblem(cause)));
+    }
+
+    /** The application would take any error for its removal. */
+    @Override
+    public void reportStale(String id) {}
+
+    @Override
+    public BudgetOwner owner() {
+        return owner;
     }
 
     @Override

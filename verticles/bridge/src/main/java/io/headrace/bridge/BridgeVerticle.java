@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge;
 
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.HeadraceClient;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -19,6 +20,7 @@ public final class BridgeVerticle extends VerticleBase {
     public static final String OWNERSHIP_ADDRESS = "headrace.ownership";
 
     private final HeadraceClient client;
+    private final @Nullable WorkerRouter router;
     private @Nullable BridgeApi api;
 
     /**
@@ -28,20 +30,27 @@ public final class BridgeVerticle extends VerticleBase {
      *     after the bridge is undeployed, so closing the client at once can cause redeliveries
      */
     public BridgeVerticle(HeadraceClient client) {
+        this(client, null);
+    }
+
+    private BridgeVerticle(HeadraceClient client, @Nullable WorkerRouter router) {
         this.client = client;
+        this.router = router;
+    }
+
+    /** Creates the bridge of a Headrace node, whose members join the pools of its cluster. Not for applications. */
+    public static BridgeVerticle forNode(HeadraceClient client, WorkerRouter router) {
+        return new BridgeVerticle(client, router);
     }
 
     @Override
     public Future<?> start() {
-        api = new BridgeApi(client, context);
+        api = new BridgeApi(client, context, router);
         return api.listen();
     }
 
     @Override
     public Future<?> stop() {
-        if (api != null) {
-            api.close();
-        }
-        return Future.succeededFuture();
+        return api == null ? Future.succeededFuture() : api.close();
     }
 }

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge;
 
+import io.headrace.bridge.flow.ContextLoop;
 import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
@@ -50,7 +51,7 @@ final class BridgeWatchManager {
     private final Map<AddressSink, PeerWatch> watches = new HashMap<>();
 
     BridgeWatchManager(HeadraceClient client, Context context, UnsentBytesLimiter largeValues) {
-        FeedLoop loop = new BridgeLoop(context);
+        FeedLoop loop = new ContextLoop(context);
         long bytes = PeerLimits.BYTES_IN_FLIGHT / 2;
         this.bus = context.owner().eventBus();
         // All peers of the bridge are one owner, whose share of the readers is half of the budget.

@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
 import com.fasterxml.jackson.databind.deser.std.StdScalarDeserializer;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -26,7 +27,9 @@ import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
 import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
+import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.headrace.client.Event;
 import io.headrace.engine.codec.WireName;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.api.StreamName;
@@ -59,6 +62,8 @@ final class CommandFormat<T> {
             .addModule(new SimpleModule("headrace")
                     .addSerializer(ByteBuf.class, new ByteBufSerializer())
                     .addDeserializer(ByteBuf.class, new ByteBufDeserializer())
+                    .addSerializer(new EventSerializer())
+                    .addDeserializer(Event.class, new EventDeserializer())
                     .addKeyDeserializer(StreamName.class, new StreamNameKeyDeserializer()))
             .build();
 
@@ -185,6 +190,32 @@ final class CommandFormat<T> {
         @Override
         public ByteBuf deserialize(JsonParser in, DeserializationContext context) throws IOException {
             return Unpooled.wrappedBuffer(in.getBinaryValue());
+        }
+    }
+
+    private static final class EventSerializer extends StdSerializer<Event<?>> {
+        private static final long serialVersionUID = 1L;
+
+        EventSerializer() {
+            super(Event.class, false);
+        }
+
+        @Override
+        public void serialize(Event<?> value, JsonGenerator out, SerializerProvider provider) throws IOException {
+            provider.defaultSerializeValue(EventSnapshot.of(value), out);
+        }
+    }
+
+    private static final class EventDeserializer extends StdDeserializer<Event<?>> {
+        private static final long serialVersionUID = 1L;
+
+        EventDeserializer() {
+            super(Event.class);
+        }
+
+        @Override
+        public Event<?> deserialize(JsonParser in, DeserializationContext context) throws IOException {
+            return context.readValue(in, EventSnapshot.class).toEvent();
         }
     }
 

@@ -11,7 +11,7 @@
  * {@code streams} partition is retried a few times, and each retry joins the operation that the first attempt started.
  * Other commands fail, because workflows number and retry their own calls, and clients retry their requests.
  *
- * <p>{@link io.headrace.verticles.bus.WorkerBus} connects HTTP workers with their pools, which are not partitions.
+ * <p>{@link io.headrace.verticles.bus.WorkerBus} connects the workers of reader groups with their pools, which are not partitions.
  */
 @NullMarked
 package io.headrace.verticles.bus;

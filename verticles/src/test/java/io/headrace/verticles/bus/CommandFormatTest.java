@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.headrace.bridge.member.WorkerEvent;
+import io.headrace.bridge.member.WorkerReply;
+import io.headrace.client.Event;
+import io.headrace.client.EventPointer;
+import io.headrace.client.Header;
+import io.headrace.client.StreamRecord;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -13,9 +19,13 @@ import io.headrace.engine.streams.api.StreamReply.CreateScopeStatus;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class CommandFormatTest {
@@ -38,6 +48,32 @@ final class CommandFormatTest {
                 assertThat(format.read(bytes, 0, bytes.length)).isEqualTo(value);
             });
         }
+    }
+
+    @Test
+    void preservesAllPartsOfWorkerEvents() {
+        EventPointer pointer = new EventPointer("s/a/0.#epoch.0", 7, 30);
+        List<StreamRecord<byte[]>> records = List.of(
+                StreamRecord.of(new byte[0]),
+                StreamRecord.<byte[]>tombstone().withKey(new byte[0]),
+                StreamRecord.of(new byte[] {-1, 0})
+                        .withKey(new byte[] {-2})
+                        .withTimestamp(Instant.ofEpochMilli(-5))
+                        .withHeaders(List.of(Header.of("a", ""), Header.ofNull("a"))));
+        List<WorkerEvent> sent = Stream.concat(
+                        records.stream().map(record -> Event.of(record, pointer, WorkerEvent::noPosition)),
+                        Stream.of(new Event<byte[]>(null, pointer, WorkerEvent::noPosition)))
+                .map(event -> new WorkerEvent("d", 2, event, false))
+                .toList();
+        CommandFormat<WorkerReply> format = new CommandFormat<>(WorkerReply.class);
+        byte[] bytes = format.write(new WorkerReply.Fetched(sent, List.of(), Set.of(), false));
+
+        List<Event<byte[]>> received = ((WorkerReply.Fetched) format.read(bytes, 0, bytes.length))
+                .events().stream().map(WorkerEvent::event).toList();
+
+        assertThat(received).extracting(Event::pointer).hasSize(4).containsOnly(pointer);
+        assertThat(received.stream().filter(WorkerEvent::isLoaded).map(StreamRecord::from))
+                .isEqualTo(records);
     }
 
     @Test

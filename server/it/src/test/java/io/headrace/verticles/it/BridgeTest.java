@@ -133,6 +133,23 @@ final class BridgeTest {
     }
 
     @Test
+    void givesEachMemberOfOneBridgeEventsOfOneSegment() throws Exception {
+        vertx.undeploy(deployment).await();
+        vertx.deployVerticle(new BridgeVerticle(client)).await();
+        call("append", batch("a", "b", "c"));
+        List<String> texts = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            JsonObject batch = new Member(JsonObject.of("batchSize", 1, "keyOrder", false))
+                    .inbox
+                    .take()
+                    .body();
+            texts.add(batch.getJsonArray("events").getJsonObject(0).getString("text"));
+        }
+
+        assertThat(texts).containsExactly("a", "b", "c");
+    }
+
+    @Test
     void removesMemberThatNeverReplies() throws Exception {
         call("append", batch("a", "b"));
         Member silent = new Member(JsonObject.of("ackTimeout", 1));
@@ -216,19 +233,15 @@ final class BridgeTest {
         var scaling = subscribe("headrace.scaling");
         var ownership = subscribe("headrace.ownership");
         var checkpoints = subscribe("headrace.checkpoints");
-        new Member(JsonObject.of("reader", "r"));
+        new Member(JsonObject.of());
         JsonObject initial = watch("group", group);
         assertThat(watch("stream", stream.toString()).getLong("version")).isZero();
 
         split();
         assertThat(take(scaling, state -> state.getLong("version") == 1).getJsonArray("segments"))
                 .hasSize(2);
-        JsonObject assigned = take(
-                ownership,
-                state -> state.getJsonObject("readers")
-                                .getJsonArray("r", JsonArray.of())
-                                .size()
-                        == 2);
+        JsonObject assigned = take(ownership, state -> state.getJsonObject("readers").stream()
+                .anyMatch(reader -> ((JsonArray) reader.getValue()).size() == 2));
         assertThat(assigned.getLong("version")).isGreaterThan(initial.getLong("version"));
 
         JsonObject cuts = call("checkpoint", JsonObject.of("group", group)).getJsonObject("cuts");

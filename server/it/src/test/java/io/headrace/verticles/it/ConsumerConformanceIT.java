@@ -3,9 +3,13 @@ package io.headrace.verticles.it;
 
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.DynamicContainer.dynamicContainer;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.headrace.client.ClientOptions;
 import io.headrace.client.Credentials;
+import io.headrace.client.Event;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -36,35 +40,49 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Subjects every kind of consumer to the same routine events on a secured cluster, with default options and only
- * {@code READ} on its group and stream. After each event, its table must hold the last price of every product.
+ * {@code READ} on its group and stream. After each event, its table must hold the last price of every product, and
+ * the stream must be unchanged. Each event occurs a second time while one product keeps failing.
  */
 @Tag("long")
 final class ConsumerConformanceIT {
     private static final StreamName PRICES = StreamName.of("shop/prices");
+    private static final int SEGMENTS = 2;
     private static final int VERSIONS = 4;
     private static final int PRODUCTS_PER_BATCH = 5;
 
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final Map<Kind, Queue<AutoCloseable>> members = new EnumMap<>(Kind.class);
     private final Map<String, String> expected = new ConcurrentHashMap<>();
+
+    /** The products that have been rejected. Their retries may still be waiting. */
+    private final Set<String> delayed = new HashSet<>();
+
+    private final List<StreamRecord<String>> written = new CopyOnWriteArrayList<>();
+    private List<String> stored = List.of();
+    private boolean hasFailed;
 
     @TempDir
     Path temporary;
@@ -95,7 +113,7 @@ final class ConsumerConformanceIT {
 
         operator.administration().createScope("shop").blockingGet();
         operator.administration()
-                .createStream(PRICES, StreamConfiguration.fixed(2).withFormat(StreamFormat.RECORDS))
+                .createStream(PRICES, StreamConfiguration.fixed(SEGMENTS).withFormat(StreamFormat.RECORDS))
                 .blockingGet();
         for (Kind kind : Kind.available()) {
             operator.readerGroups("shop")
@@ -112,61 +130,82 @@ final class ConsumerConformanceIT {
         }
     }
 
-    @Test
-    void keepsTablesCorrect() throws Throwable {
-        withoutRepeats(
-                "the start",
-                () -> consumers.tables.forEach((kind, table) -> eventually(
-                        "overlapping calls of " + kind, () -> kind == Kind.WORKER || table.maxInProgress.get() > 1)));
-        assertThat(consumers.tables.get(Kind.WORKER).maxInProgress)
-                .as("concurrent calls of a worker")
-                .hasValue(1);
-
-        withoutRepeats("a rolling deployment", () -> {
+    /** The scenarios build on each other. */
+    @TestFactory
+    Stream<DynamicNode> keepsTablesCorrect() {
+        Map<String, Executable> scenarios = new LinkedHashMap<>();
+        scenarios.put("a rolling deployment", () -> {
             addMembers();
             for (Kind kind : Kind.available()) {
                 members.get(kind).remove().close();
             }
             awaitMembers();
-            addMembers();
         });
-        withoutRepeats("handler failures", () -> failUpserts(0.3));
-        withoutRepeats("a database outage", () -> failUpserts(1));
-        withoutRepeats("scaling", () -> {
+        scenarios.put("handler failures", () -> failUpserts(0.3));
+        scenarios.put("a database outage", () -> failUpserts(1));
+        scenarios.put("scaling", () -> {
             scale(5);
             awaitProgress();
-            scale(2);
+            scale(SEGMENTS);
         });
-        withoutRepeats("a reset that keeps the position", () -> reset(Set.of(PRICES)));
-
-        withoutRepeats(
-                "a failing event",
-                () -> withFailingEvent(() -> {
-                    scale(5);
-                    awaitProgress();
-                    for (Kind kind : Kind.available()) {
-                        members.get(kind).remove().close();
-                    }
-                    awaitProgress();
-                    reset(Set.of(PRICES));
-                    awaitProgress();
-                    scale(2);
-                }));
-        duringWrites("a reset to the start", () -> {
-            consumers.tables.values().forEach(table -> table.rows.clear());
-            reset(Set.of());
-        });
-        duringWrites("a failover", () -> cluster.nodes().get(0).kill());
+        scenarios.put("a reset that keeps the position", () -> reset(Set.of(PRICES)));
+        List<DynamicNode> tests = new ArrayList<>(List.of(scenario("the start", false, false, this::checkConcurrency)));
+        for (boolean isFailing : List.of(false, true)) {
+            scenarios.forEach((name, event) -> tests.add(scenario(name, isFailing, false, event)));
+        }
+        for (boolean isFailing : List.of(true, false)) {
+            tests.add(scenario("a reset to the start", isFailing, true, () -> {
+                consumers.tables.values().forEach(table -> table.rows.clear());
+                reset(Set.of());
+            }));
+        }
+        tests.add(
+                scenario("a failover", true, true, () -> cluster.nodes().get(0).kill()));
+        tests.add(scenario("a failover", false, true, () -> {
+            cluster.restart(0);
+            cluster.nodes().get(1).kill();
+        }));
+        return tests.stream();
     }
 
-    private void withoutRepeats(String description, Executable event) throws Throwable {
-        duringWrites(description, event);
-        consumers.tables.forEach((kind, table) -> assertThat(table.upserts)
-                .as("upserts of %s after %s", kind, description)
-                .hasValue(VERSIONS * expected.size()));
+    private void checkConcurrency() throws Exception {
+        consumers.tables.forEach((kind, table) ->
+                eventually("overlapping calls of " + kind, () -> kind == Kind.WORKER || table.maxInProgress.get() > 1));
+        assertThat(consumers.tables.get(Kind.WORKER).maxInProgress)
+                .as("concurrent calls of a worker")
+                .hasValue(1);
+        addMembers();
     }
 
-    private void duringWrites(String description, Executable event) throws Throwable {
+    private DynamicNode scenario(String name, boolean isFailing, boolean mayRepeat, Executable event) {
+        String title = name + (isFailing ? " with a failing event" : "");
+        List<DynamicNode> tests = new ArrayList<>();
+        tests.add(step("all clients progress", () -> duringWrites(isFailing, event)));
+        Kind.available().forEach(kind -> tests.add(step("table of " + kind, () -> checkTable(kind, title, mayRepeat))));
+        tests.add(step("the stream is unchanged", this::checkStream));
+        return dynamicContainer(title, tests);
+    }
+
+    private DynamicNode step(String name, Executable check) {
+        return dynamicTest(name, () -> {
+            assumeFalse(hasFailed, "an earlier step has failed");
+            hasFailed = true;
+            check.execute();
+            hasFailed = false;
+        });
+    }
+
+    private void duringWrites(boolean isFailing, Executable event) throws Throwable {
+        String rejected = isFailing ? "p" + expected.size() : "";
+        consumers.tables.values().forEach(table -> {
+            table.failures.set(0);
+            table.rejectedKey = rejected;
+        });
+        if (isFailing) {
+            delayed.add(rejected);
+        } else {
+            delayed.clear();
+        }
         AtomicBoolean isOver = new AtomicBoolean();
         EventWriter<String> writer = operator.writer(PRICES, Serializers.utf8());
         TestObserver<Void> writing = Single.defer(() -> writer.writeBatch(nextBatch()))
@@ -175,26 +214,62 @@ final class ConsumerConformanceIT {
                 .repeatUntil(isOver::get)
                 .andThen(writer.close())
                 .test();
+        consumers.tables.values().forEach(table -> eventually(() -> !isFailing || table.failures.get() > 0));
         awaitProgress();
         event.execute();
         awaitProgress();
         isOver.set(true);
         writing.await().assertComplete();
+    }
 
-        consumers.tables.forEach((kind, table) -> {
-            String subject = kind + " after " + description;
-            eventually(
-                    subject,
-                    () -> group(kind).lag().blockingGet().get(PRICES.toString()).bytes() == 0
-                            && table.inProgress.get() == 0);
-            // A comparison of the maps would bury the wrong rows among hundreds of others.
-            assertThat(expected.keySet().stream()
-                            .filter(product -> !expected.get(product).equals(table.rows.get(product)))
-                            .map(product -> product + "=" + table.rows.get(product)))
-                    .as("wrong rows of %s", subject)
+    private void checkTable(Kind kind, String scenario, boolean mayRepeat) {
+        PriceTable table = consumers.tables.get(kind);
+        String subject = kind + " after " + scenario;
+        // A failing event holds the group's position back.
+        eventually(
+                subject,
+                () -> delayed.isEmpty() ? isIdle(kind) : wrongRows(table).isEmpty());
+        assertThat(wrongRows(table)).as("wrong rows of %s", subject).isEmpty();
+        assertThat(table.rows).doesNotContainKey(table.rejectedKey);
+        if (!mayRepeat) {
+            assertThat(table.upsertsByKey.entrySet().stream().filter(product -> product.getValue() > VERSIONS))
+                    .as("repeats of %s", subject)
                     .isEmpty();
-            assertThat(table.rows).as(subject).hasSameSizeAs(expected);
-        });
+        }
+    }
+
+    private boolean isIdle(Kind kind) {
+        return group(kind).lag().blockingGet().get(PRICES.toString()).bytes() == 0
+                && consumers.tables.get(kind).inProgress.get() == 0;
+    }
+
+    /** A comparison of the maps would bury the wrong rows among hundreds of others. */
+    private List<String> wrongRows(PriceTable table) {
+        return expected.keySet().stream()
+                .filter(product ->
+                        !delayed.contains(product) && !expected.get(product).equals(table.rows.get(product)))
+                .map(product -> product + "=" + table.rows.get(product))
+                .toList();
+    }
+
+    private void checkStream() {
+        List<Event<String>> events = operator.reader(PRICES, Serializers.utf8())
+                .until(operator.administration().tail(PRICES).blockingGet())
+                .events()
+                .toList()
+                .blockingGet();
+        assertThat(events.stream().map(event -> event.key() + event.value()).sorted())
+                .isEqualTo(written.stream()
+                        .map(record -> record.key() + record.value())
+                        .sorted()
+                        .toList());
+        List<String> previous = stored;
+        stored = events.stream()
+                .map(event -> event.pointer() + " " + StreamRecord.from(event))
+                .toList();
+        assertThat(Set.copyOf(stored).containsAll(previous))
+                .as("earlier events are intact")
+                .isTrue();
     }
 
     /** A product gets all its prices at once, so no later event repairs an update that arrived out of order. */
@@ -207,6 +282,7 @@ final class ConsumerConformanceIT {
                 batch.add(StreamRecord.of(expected.get(product)).withKey(product));
             }
         }
+        written.addAll(batch);
         return batch;
     }
 
@@ -227,9 +303,10 @@ final class ConsumerConformanceIT {
     private void awaitMembers() {
         members.forEach((kind, deployed) -> eventually("members of " + kind, () -> {
             var shares = group(kind).describe().blockingGet().assignments().values();
-            // All HTTP workers share one member.
-            int count = kind == Kind.HTTP ? 1 : deployed.size();
-            return shares.size() == count && shares.stream().noneMatch(Set::isEmpty);
+            boolean isPooled = kind == Kind.HTTP || kind == Kind.JAVASCRIPT || kind == Kind.EVENT_BUS;
+            return shares.size() == (isPooled ? 1 : deployed.size())
+                    && shares.stream().filter(share -> !share.isEmpty()).count() >= Math.min(shares.size(), SEGMENTS)
+                    && (kind != Kind.JAVASCRIPT || consumers.connectedWorkers(kind) == deployed.size());
         }));
     }
 
@@ -243,22 +320,6 @@ final class ConsumerConformanceIT {
             eventually(() -> table.failures.get() > 50);
             table.failureRate = 0;
         }
-    }
-
-    /** Rejects the next product during an operation, after which the later products must still arrive. */
-    private void withFailingEvent(Executable operation) throws Throwable {
-        String product = "p" + (expected.size() + 2 * PRODUCTS_PER_BATCH);
-        consumers.tables.values().forEach(table -> {
-            table.failures.set(0);
-            table.rejectedKey = product;
-        });
-        consumers.tables.values().forEach(table -> eventually(() -> table.failures.get() > 0));
-        operation.execute();
-        awaitProgress();
-        consumers.tables.values().forEach(table -> {
-            assertThat(table.rows).doesNotContainKey(product);
-            table.rejectedKey = "";
-        });
     }
 
     private void scale(int count) {

@@ -15,6 +15,7 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.PemTrustOptions;
@@ -167,10 +168,27 @@ final class ExampleConsumers {
         return () -> vertx.undeploy(id).await();
     }
 
-    private HttpWorkers startHttpWorkers() {
-        HttpClient http = vertx.createHttpClient(new HttpClientOptions()
+    /** Returns the number of a group's WebSocket readers. The first gateway must be running. */
+    int connectedWorkers(Kind kind) {
+        HttpClient http = createHttpClient();
+        return http.request(new RequestOptions(workerGateways.get(0))
+                        .setURI("/v1/scopes/shop/readergroups/" + kind.group() + "/lag"))
+                .compose(request -> request.send().compose(HttpClientResponse::body))
+                .eventually(http::close)
+                .await()
+                .toJsonObject()
+                .getJsonArray("workers")
+                .size();
+    }
+
+    private HttpClient createHttpClient() {
+        return vertx.createHttpClient(new HttpClientOptions()
                 .setTrustOptions(new PemTrustOptions()
                         .addCertPath(options.trust().orElseThrow().toString())));
+    }
+
+    private HttpWorkers startHttpWorkers() {
+        HttpClient http = createHttpClient();
         HttpWorkers started =
                 new HttpWorkers(http, workerGateways, HTTP_WORKERS_PER_MEMBER, event -> tables.get(Kind.HTTP)
                         .upsert(event.getString("key"), event.getString("text")));

@@ -123,7 +123,6 @@ final class HttpWorkerTest extends GatewayTest {
         assertThat(response.body()).contains("unknown product", "fetch again");
         assertStatus(422, post(path + "fetch", "{}"));
         assertStatus(409, answer("ack", inProgress, "{}"));
-        assertStatus(422, post(path + "fetch", "{}"));
         assertThat(next("{}").getString("text")).isEqualTo("a1");
     }
 

@@ -62,7 +62,7 @@ final class KilledGatewayIT {
             try (TestWebSocketPeer second = join(server, "second")) {
                 JsonObject event = second.nextJson();
                 assertThat(event.getString("text")).as(event.encode()).isEqualTo("tea");
-                assertThat(group.readers().blockingGet()).containsExactly("second");
+                assertThat(group.readers().blockingGet()).hasSize(1);
                 server.process().kill();
             }
             // No member is left to notice the expiry, so the server does.

@@ -14,6 +14,7 @@ final class PriceTable {
 
     final Map<String, String> rows = new ConcurrentHashMap<>();
     final AtomicInteger upserts = new AtomicInteger();
+    final Map<String, Integer> upsertsByKey = new ConcurrentHashMap<>();
     final AtomicInteger failures = new AtomicInteger();
     final AtomicInteger inProgress = new AtomicInteger();
     final AtomicInteger maxInProgress = new AtomicInteger();
@@ -39,6 +40,7 @@ final class PriceTable {
             throw new IllegalStateException("the database is unavailable");
         }
         rows.put(key, value);
+        upsertsByKey.merge(key, 1, Integer::sum);
         upserts.incrementAndGet();
     }
 }

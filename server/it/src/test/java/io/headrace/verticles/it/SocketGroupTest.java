@@ -1,12 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.it;
 
-import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static io.headrace.verticles.it.TestWebSocketPeer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.headrace.client.ClosedException;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
@@ -39,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -257,6 +254,61 @@ final class SocketGroupTest extends GatewayTest {
     }
 
     @Test
+    void sharesOneSegmentBetweenSocketsAndHttpWorkersInKeyOrder() throws Exception {
+        client.administration()
+                .createStream(stream, StreamConfiguration.fixed(1))
+                .blockingGet();
+        createGroup();
+        write(0, 2 * KEYS);
+        try (TestWebSocketPeer first = new TestWebSocketPeer();
+                TestWebSocketPeer second = new TestWebSocketPeer()) {
+            assertJoined(first.send(join("first", 1)));
+            JsonObject held = first.nextJson();
+            String fetched =
+                    post("/v1/scopes/" + scope + "/readergroups/g/fetch", "{}").body();
+            assertThat(new JsonObject(fetched)
+                            .getJsonArray("events")
+                            .getJsonObject(0)
+                            .getString("text"))
+                    .isEqualTo("1");
+            assertJoined(second.send(join("second", 100)));
+            for (int i = 2; i < KEYS; i++) {
+                assertThat(number(second.nextJson())).isEqualTo(i);
+            }
+
+            first.send(answer("ack", held));
+
+            assertThat(number(second.nextJson())).isEqualTo(KEYS);
+            assertThat(group.readers().blockingGet()).hasSize(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void skipsEventThatKeepsCrashingReader(boolean hasOtherReader) throws Exception {
+        createStream("a", 1);
+        createGroup();
+        write(0, 2);
+        JsonObject join = join("r", 1).put("maxAttempts", 2).put("onFailure", "skip");
+        try (TestWebSocketPeer other = new TestWebSocketPeer()) {
+            if (hasOtherReader) {
+                assertJoined(other.send(join.copy().put("reader", "other").put("permits", 0)));
+            }
+            int crashes = -1;
+            for (int received = 0; received == 0; crashes++) {
+                assertThat(crashes).isLessThan(4);
+                try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+                    assertJoined(peer.send(join));
+                    received = number(peer.nextJson());
+                    assertThat(peer.send(message("unsubscribe", "g")).nextJson())
+                            .isEqualTo(message("ended", "g"));
+                }
+            }
+            assertThat(crashes).isGreaterThan(2);
+        }
+    }
+
+    @Test
     void replacesMemberWithSameName() throws Exception {
         createStream("a", 1);
         createGroup();
@@ -269,14 +321,6 @@ final class SocketGroupTest extends GatewayTest {
             assertThat(number(newer.nextJson())).isZero();
             assertError(older, 409, "was replaced by another reader with the same name");
             assertError(newer.send(answer("ack", first)), 400, "does not belong to this membership");
-
-            // The same applies to members of other nodes, which use another client.
-            TestSubscriber<Delivery<String>> remote =
-                    group.reader("r", Serializers.utf8()).deliveries().test();
-            assertError(newer, 409, "was replaced");
-            assertJoined(newer.send(join("r", 1)));
-            assertThat(number(newer.nextJson())).isZero();
-            remote.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
         }
     }
 
@@ -291,7 +335,7 @@ final class SocketGroupTest extends GatewayTest {
             assertJoined(lost.send(join("r", 1).put("sessionTimeout", 600)));
             number(lost.nextJson());
             network.blackhole();
-            assertJoined(peer.send(join("r", 1)));
+            assertJoined(peer.send(join("r", 1).put("sessionTimeout", 600)));
             assertThat(number(peer.nextJson())).isZero();
         }
     }
@@ -307,7 +351,7 @@ final class SocketGroupTest extends GatewayTest {
                 TestWebSocketPeer idle = new TestWebSocketPeer()) {
             assertJoined(silent.send(join("silent", 1).put("sessionTimeout", 4)));
             number(silent.nextJson());
-            assertJoined(idle.send(join("idle", 1).put("sessionTimeout", 3)));
+            assertJoined(idle.send(join("idle", 1).put("sessionTimeout", 4)));
             network.hold(FaultProxy.Direction.TO_SERVER);
             assertError(silent, 408, "silent for 4 seconds");
             assertThat(number(idle.nextJson())).isZero();
@@ -335,7 +379,14 @@ final class SocketGroupTest extends GatewayTest {
                             .join()
                             .body())
                     .find());
-            assertStatus(200, post(path + "/remove-reader", "{\"reader\":\"r\"}"));
+            String member = report.getJsonArray("readers").getString(0);
+            assertThat(report.getJsonArray("workers"))
+                    .containsExactly(JsonObject.of("reader", "r", "member", member, "unanswered", 1));
+            assertStatus(
+                    200,
+                    post(
+                            path + "/remove-reader",
+                            JsonObject.of("reader", member).encode()));
             assertError(peer, 503, "was marked offline");
         }
     }

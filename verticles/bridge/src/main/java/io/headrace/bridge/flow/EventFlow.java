@@ -36,9 +36,8 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
      * An event to forward.
      *
      * @param encoder converts the event once its value is available; called on the client's event loop
-     * @param onSkipped called instead if the event lies in a damaged range that an operator has skipped
      */
-    public record Item<M>(Event<byte[]> event, Function<Event<byte[]>, M> encoder, Runnable onSkipped) {}
+    record Item<M>(Event<byte[]> event, Function<Event<byte[]>, M> encoder) {}
 
     /** Receives the events of a flow. */
     public interface Sink<M> {
@@ -121,11 +120,7 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
      * @param encoder converts each event; called on the client's event loop
      */
     public void start(Flowable<Event<byte[]>> events, Function<Event<byte[]>, M> encoder) {
-        start(events.map(event -> new Item<>(event, encoder, () -> {})));
-    }
-
-    public void start(Flowable<Item<M>> items) {
-        items.subscribe(this);
+        events.map(event -> new Item<>(event, encoder)).subscribe(this);
     }
 
     /** Adds permits for the given number of events; {@link Long#MAX_VALUE} means unbounded. */
@@ -212,7 +207,6 @@ public final class EventFlow<M> implements FlowableSubscriber<EventFlow.Item<M>>
                     if (cause instanceof DamagedDataException damage && damage.resumeOffset() >= 0) {
                         // The event overlaps a range skipped by an operator, so return its permit.
                         addPermits(1);
-                        item.onSkipped.run();
                         return Future.succeededFuture();
                     }
                     return Future.failedFuture(cause);

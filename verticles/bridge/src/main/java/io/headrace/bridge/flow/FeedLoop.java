@@ -1,7 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.flow;
 
-/** The event loop and clock of shared reads, which a simulation replaces. */
+/** The event loop and clock of shared reads and worker pools, which a simulation replaces. */
 public interface FeedLoop {
     /** Runs a task on the event loop. Thread-safe. */
     void execute(Runnable task);

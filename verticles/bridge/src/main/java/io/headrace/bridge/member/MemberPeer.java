@@ -5,6 +5,7 @@ import io.headrace.bridge.flow.ConnectionOwner;
 import io.headrace.bridge.protocol.PeerMessage;
 import io.headrace.client.Event;
 import io.headrace.codecs.flow.BudgetOwner;
+import io.headrace.formats.ProblemException;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -12,7 +13,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The remote end of a {@link PeerMembership}: a WebSocket, an event bus address or a {@link WorkerPool}. */
+/** The remote end of a {@link PeerMembership}: a WebSocket or an event bus address. */
 public interface MemberPeer {
     /**
      * An event in the peer's representation.
@@ -22,34 +23,19 @@ public interface MemberPeer {
      */
     record Outgoing(int length, Supplier<Future<Void>> sender) {}
 
-    /** Combines a message's fields with an event. Called on the client's event loop. */
+    /** Combines a message's fields with an event. */
     Outgoing encode(JsonObject message, Event<byte[]> event);
 
-    /** See {@code EventFlow.Sink.channel}. */
+    /** Returns the peer's connection, or null for an event bus peer. */
     @Nullable
     Channel channel();
 
-    /** Returns the owner of the member's memory. */
+    /** Returns the owner of the worker's memory, whose account is part of its {@link PoolKey}. */
     default BudgetOwner owner() {
         return ConnectionOwner.of(channel());
     }
 
-    /** Returns the number of unfinished events at which delivery pauses. */
-    default int maxPendingEvents() {
-        return PeerMembership.MAX_PENDING_EVENTS;
-    }
-
-    /** Returns the size of the unfinished events at which delivery pauses, provided that the owner has the memory. */
-    default int maxPendingBytes() {
-        return PeerMembership.MAX_PENDING_BYTES;
-    }
-
-    /** Returns the name of the request with which the peer joins, for error messages. */
-    default String joinRequest() {
-        return "join";
-    }
-
-    /** See {@code EventFlow.Sink.awaitQuota}. */
+    /** Returns a future that completes when the peer's quota allows another batch. */
     Future<Void> awaitQuota();
 
     /** Returns the batch size per subscription, which shrinks as the peer adds subscriptions. */
@@ -73,6 +59,15 @@ public interface MemberPeer {
     /** Asks the peer to release a delivery that it has not started. */
     default void recall(String id, String deliveryId) {
         respond(PeerMessage.response("recall", id).put(PeerMessage.DELIVERY, deliveryId));
+    }
+
+    /** Tells the peer that an answer had no effect. The membership continues. */
+    default void reportStale(String id) {
+        sendError(
+                id,
+                ProblemException.badField(
+                        PeerMessage.DELIVERY,
+                        "is stale because the reader's session was interrupted; the event will be delivered again"));
     }
 
     /** Responds to a message with an error. */

@@ -1,339 +1,302 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.flow.EventFlow;
 import io.headrace.bridge.flow.LargeEventFetcher;
-import io.headrace.bridge.protocol.PeerFailure;
 import io.headrace.bridge.protocol.PeerMessage;
-import io.headrace.client.ClosedException;
-import io.headrace.client.DeadLetter;
-import io.headrace.client.Delivery;
-import io.headrace.client.Event;
-import io.headrace.client.EventPointer;
-import io.headrace.client.HandlerException;
-import io.headrace.client.ProcessingException;
-import io.headrace.client.RejectedException;
+import io.headrace.bridge.protocol.Rejection;
 import io.headrace.client.StreamName;
-import io.headrace.client.TruncatedException;
-import io.headrace.codecs.name.SegmentName;
 import io.headrace.formats.ProblemException;
-import io.netty.channel.Channel;
-import io.reactivex.rxjava3.core.Completable;
-import io.reactivex.rxjava3.core.Flowable;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acts as a regular reader group member on behalf of a {@link MemberPeer}, and forwards the peer's acknowledgements to the
- * client. The client's heartbeats show that this node is alive, so the member leaves when the peer goes silent. It
- * briefly outlives a lost connection, so no segments are reassigned if the peer reconnects in time under the same name.
+ * Makes a {@link MemberPeer} a worker of a pool: sends it events within its permits, and forwards its answers. The worker leaves
+ * when the peer goes silent. Confined to the peer's event loop.
  */
-public final class PeerMembership implements EventFlow.Sink<PeerMembership.EncodedEvent> {
-    /** By default, delivery pauses at this number of unacknowledged events. */
+public final class PeerMembership {
+    /** Delivery pauses at this number of unanswered events. */
     static final int MAX_PENDING_EVENTS = 1_000;
-
-    /** By default, delivery pauses when the unacknowledged events reach this size. */
-    static final int MAX_PENDING_BYTES = 1 << 20;
-
-    /** How long a membership outlives its connection, unless its session timeout is shorter. */
-    private static final long GRACE_MILLIS = 3_000;
-
-    /** @param message null if the event was replayed for another group */
-    record EncodedEvent(MemberPeer.@Nullable Outgoing message, String deliveryId, Delivery<byte[]> delivery) {}
 
     private final String id;
     private final String group;
     private final MemberPeer peer;
-    private final Function<StreamName, Future<?>> authorizer;
-    private final Context context;
-    private final Duration sessionTimeout;
-    private final Runnable endHandler;
-    private final EventFlow<EncodedEvent> flow;
+    private final Consumer<StreamName> authorizer;
+    private final LargeEventFetcher largeEvents;
+    private final int maxBatchBytes;
+    private final PoolConnection connection;
 
-    /** Makes delivery IDs unique, so that a late response cannot match another event after the peer has rejoined. */
-    private final String deliveryPrefix =
-            Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), Character.MAX_RADIX) + "-";
+    /** The events of one fetch, keyed by delivery ID. */
+    private final Map<String, WorkerEvent> unsent = new LinkedHashMap<>();
 
-    private final AtomicLong deliveryCount = new AtomicLong();
+    /** Delivery IDs, in the order in which they were sent. */
+    private final Set<String> unanswered = new LinkedHashSet<>();
 
-    /** Keyed by delivery ID, in delivery order. */
-    private final Map<String, Delivery<byte[]>> unacknowledged = new LinkedHashMap<>();
+    private Runnable endHandler = () -> {};
+    private long permits;
 
-    private long unacknowledgedBytes;
-    private Runnable stopWatching = () -> {};
-    private boolean isDisconnected;
+    /** Whether a batch occupies memory. Vert.x backpressure is not sufficient, because it counts only messages. */
+    private boolean isSending;
+
     private boolean hasLeft;
 
     /**
-     * @param authorizer fails with {@link ProblemException} if the peer may not read a stream
-     * @param endHandler called once when the membership ends
+     * @param id the peer's ID for this membership
+     * @param authorizer throws {@link ProblemException} if the peer may not read a stream
+     * @param maxBatchBytes the size of the events for which memory is reserved
      */
     PeerMembership(
             String id,
-            StreamName group,
+            String group,
             MemberPeer peer,
-            Function<StreamName, Future<?>> authorizer,
-            Context context,
+            Consumer<StreamName> authorizer,
             LargeEventFetcher largeEvents,
-            Duration sessionTimeout,
-            Runnable endHandler) {
+            int maxBatchBytes,
+            Function<PoolConnection.Worker, PoolConnection> connector) {
         this.id = id;
-        this.group = group.toString();
+        this.group = group;
         this.peer = peer;
         this.authorizer = authorizer;
-        this.context = context;
-        this.sessionTimeout = sessionTimeout;
-        this.endHandler = endHandler;
-        this.flow = new EventFlow<>(context, largeEvents, this);
+        this.largeEvents = largeEvents;
+        this.maxBatchBytes = maxBatchBytes;
+        this.connection = connector.apply(new PoolListener());
     }
 
-    /** Joins the group by subscribing to its deliveries. */
-    void join(Flowable<Delivery<byte[]>> deliveries, long permits) {
-        stopWatching = peer.watchSilence(sessionTimeout, this::onSilent);
-        flow.permit(permits);
-        flow.start(deliveries.map(
-                delivery -> new EventFlow.Item<>(delivery.event(), event -> encode(delivery, event), delivery::ack)));
+    /** @param onEnded called once when the membership ends */
+    void start(Duration sessionTimeout, long initialPermits, Runnable onEnded) {
+        Runnable stopWatching = peer.watchSilence(sessionTimeout, () -> onSilent(sessionTimeout));
+        endHandler = () -> {
+            stopWatching.run();
+            onEnded.run();
+        };
+        permits = initialPermits;
+        connection.scheduleFlush();
     }
 
-    /** Checks that the peer may read a stream, because the client has the node's permissions. Thread-safe. */
-    Completable authorize(StreamName stream) {
-        return Completable.create(result -> context.runOnContext(nothing -> Future.succeededFuture(stream)
-                .compose(name -> authorizer.apply(name).mapEmpty())
-                .onComplete(
-                        allowed -> result.onComplete(),
-                        denied -> result.tryOnError(
-                                new RejectedException(String.valueOf(denied.getMessage()), denied)))));
-    }
-
-    private void onSilent() {
-        if (peer.disconnectsOnCrash()) {
-            // The deliveries may never have arrived, so they must not count as attempts.
-            List.copyOf(unacknowledged.keySet())
-                    .forEach(deliveryId -> remove(deliveryId).release());
+    void tick(WorkerRouter.Nodes nodes) {
+        if (!hasLeft) {
+            connection.tick(nodes);
         }
-        onFailure(new ProblemException(
-                408,
-                "reader was removed from its group because its connection was silent for " + sessionTimeout.toSeconds()
-                        + " seconds; join again"));
     }
 
-    private static String streamOf(EventPointer event) {
-        return SegmentName.parse(event.segment()).map(SegmentName::scopedStream).orElse(event.segment());
-    }
-
-    private EncodedEvent encode(Delivery<byte[]> delivery, Event<byte[]> fetched) {
-        // The client does both of the following itself, unless the event is too large to be read with its headers.
-        Optional<Event<byte[]>> own =
-                delivery.deadLetter().filter(fetched.pointer()::equals).isPresent()
-                        ? DeadLetter.originalOf(fetched, group)
-                        : Optional.of(fetched).filter(copy -> DeadLetter.replayedFor(copy)
-                                .orElse(group)
-                                .equals(group));
-        String stream = streamOf(own.orElse(fetched).pointer());
-        String deliveryId = deliveryPrefix + deliveryCount.incrementAndGet();
-        JsonObject message = PeerMessage.response("event", id)
-                .put("stream", stream)
-                .put(PeerMessage.DELIVERY, deliveryId)
-                .put("attempt", delivery.attempt());
-        return new EncodedEvent(own.map(event -> peer.encode(message, event)).orElse(null), deliveryId, delivery);
+    private void onSilent(Duration sessionTimeout) {
+        // If a crash would have closed the connection, the deliveries may never have arrived.
+        end(peer.disconnectsOnCrash() ? WorkerCommand.Departure.RELEASED : WorkerCommand.Departure.FAILED);
+        peer.sendError(
+                id,
+                new ProblemException(
+                        408,
+                        "reader was removed from its group because its connection was silent for "
+                                + sessionTimeout.toSeconds() + " seconds; join again"));
     }
 
     public void permit(long count) {
-        flow.permit(count);
+        permits = permits + count < 0 ? Long.MAX_VALUE : permits + count;
+        pump();
     }
 
+    /** Continues with the next batch if the peer can take it. */
     public void pump() {
-        flow.pump();
+        if (hasLeft || isSending || peer.isFull()) {
+            return;
+        }
+        if (unsent.isEmpty()) {
+            connection.scheduleFlush();
+            return;
+        }
+        isSending = true;
+        sendBatch()
+                .compose(written -> peer.awaitQuota())
+                .onComplete(
+                        granted -> {
+                            isSending = false;
+                            pump();
+                        },
+                        cause -> onFailure(WorkerPoolManager.toFailure(cause).toProblem("join")));
+    }
+
+    private Future<Void> sendBatch() {
+        Future<Void> written = Future.succeededFuture();
+        // Measures the messages, which can be much larger than the events.
+        for (long bytes = 0; !hasLeft && !unsent.isEmpty() && bytes < batchBytes(); ) {
+            WorkerEvent next = unsent.values().iterator().next();
+            if (!WorkerEvent.isLoaded(next.event())) {
+                return bytes > 0 ? written : load(next);
+            }
+            MemberPeer.Outgoing message = encode(next);
+            bytes += message.length();
+            written = send(next, message).otherwiseEmpty();
+        }
+        return written;
+    }
+
+    private int batchBytes() {
+        return Math.min(maxBatchBytes, peer.batchBytes());
+    }
+
+    private Future<Void> load(WorkerEvent large) {
+        return large.load(
+                largeEvents,
+                peer.channel(),
+                group,
+                () -> unsent.containsKey(large.delivery()),
+                loaded -> send(loaded, encode(loaded)),
+                () -> answerUnsent(large.delivery(), WorkerCommand.Kind.ACK, null));
+    }
+
+    private MemberPeer.Outgoing encode(WorkerEvent event) {
+        return peer.encode(event.putFields(PeerMessage.response("event", id)), event.event());
+    }
+
+    private Future<Void> send(WorkerEvent event, MemberPeer.Outgoing message) {
+        if (message.length() > peer.maxEventLength()) {
+            String error = "the event takes " + message.length() + " characters as JSON, but the limit is "
+                    + peer.maxEventLength() + "; read it with a Java client";
+            answerUnsent(
+                    event.delivery(), WorkerCommand.Kind.NACK, new Rejection(error, true, Rejection.DEFAULT_DELAY));
+            return Future.succeededFuture();
+        }
+        unsent.remove(event.delivery());
+        unanswered.add(event.delivery());
+        permits--;
+        return message.sender().get();
+    }
+
+    private void answerUnsent(String delivery, WorkerCommand.Kind kind, @Nullable Rejection reason) {
+        if (unsent.remove(delivery) != null) {
+            connection.answer(delivery, kind, reason);
+        }
     }
 
     /** Acknowledges a delivery and all unanswered ones before it. */
-    public void ackUpTo(String deliveryId) {
-        var unused = find(deliveryId);
-        unacknowledged.keySet().stream()
-                .takeWhile(earlier -> !earlier.equals(deliveryId))
+    public void ackUpTo(String delivery) {
+        requireUnanswered(delivery);
+        unanswered.stream()
+                .takeWhile(earlier -> !earlier.equals(delivery))
                 .toList()
-                .forEach(earlier -> remove(earlier).ack());
-        ack(deliveryId);
+                .forEach(this::ack);
+        ack(delivery);
     }
 
-    public void ack(String deliveryId) {
-        requireAccepted(answer(deliveryId, null));
+    public void ack(String delivery) {
+        answer(delivery, WorkerCommand.Kind.ACK, null);
     }
 
-    public void nack(String deliveryId, Exception error) {
-        requireAccepted(answer(deliveryId, error));
+    /** Counts a failed attempt. */
+    public void nack(String delivery, Rejection reason) {
+        answer(delivery, WorkerCommand.Kind.NACK, reason);
     }
 
     /** Returns a delivery without counting an attempt. */
-    public void release(String deliveryId) {
-        remove(deliveryId).release();
-        flow.pump();
+    public void release(String delivery) {
+        answer(delivery, WorkerCommand.Kind.RELEASE, null);
     }
 
-    public void extendTimeout(String deliveryId) {
-        find(deliveryId).extendTimeout();
+    public void extendTimeout(String delivery) {
+        requireUnanswered(delivery);
+        connection.answer(delivery, WorkerCommand.Kind.EXTEND, null);
     }
 
-    /**
-     * Acknowledges a delivery, or counts a failed attempt if {@code error} is not null.
-     *
-     * @return false if the delivery is stale, in which case the event will be delivered again
-     */
-    public boolean answer(String deliveryId, @Nullable Exception error) {
-        Delivery<byte[]> delivery = remove(deliveryId);
-        boolean isAccepted = error == null ? delivery.ack() : delivery.nack(error);
-        flow.pump();
-        return isAccepted;
+    private void answer(String delivery, WorkerCommand.Kind kind, @Nullable Rejection reason) {
+        requireUnanswered(delivery);
+        unanswered.remove(delivery);
+        connection.answer(delivery, kind, reason);
     }
 
-    private Delivery<byte[]> remove(String deliveryId) {
-        Delivery<byte[]> sent = find(deliveryId);
-        unacknowledged.remove(deliveryId);
-        unacknowledgedBytes -= sent.event().pointer().length();
-        return sent;
-    }
-
-    private Delivery<byte[]> find(String deliveryId) {
-        Delivery<byte[]> sent = unacknowledged.get(deliveryId);
-        if (sent == null) {
+    private void requireUnanswered(String delivery) {
+        if (!unanswered.contains(delivery)) {
             throw ProblemException.badField(
                     PeerMessage.DELIVERY,
-                    deliveryId.startsWith(deliveryPrefix)
-                            ? "has already been answered; send ack or nack only once for each delivery"
-                            : "does not belong to this membership; unacknowledged events are delivered again, with a"
-                                    + " new ID, after each join");
-        }
-        return sent;
-    }
-
-    private static void requireAccepted(boolean isAccepted) {
-        if (!isAccepted) {
-            throw ProblemException.badField(
-                    PeerMessage.DELIVERY,
-                    "is stale because the reader's session was interrupted; the event will be delivered again");
+                    "has already been answered, or does not belong to this membership; answer each delivery once."
+                            + " Unacknowledged events are delivered again, with a new ID, after each join");
         }
     }
 
-    /** Starts the grace period after the connection has been lost. */
+    /** Leaves after the connection has been lost. The peer gets its events again if it rejoins in time under the same name. */
     public void onConnectionLost() {
-        isDisconnected = true;
-        stopWatching.run();
-        context.owner().setTimer(Math.min(GRACE_MILLIS, sessionTimeout.toMillis()), timer -> leave());
+        end(WorkerCommand.Departure.DISCONNECTED);
     }
 
-    /** Leaves the group. Other members receive the unacknowledged events. */
+    /** Leaves the group. Other workers receive the unanswered events. */
     public void leave() {
+        end(WorkerCommand.Departure.FAILED);
+    }
+
+    /** Leaves the group, and sends the reason to the peer. */
+    public void onFailure(Throwable cause) {
+        if (!hasLeft) {
+            leave();
+            peer.sendError(id, cause);
+        }
+    }
+
+    private void end(WorkerCommand.Departure departure) {
         if (!hasLeft) {
             hasLeft = true;
-            stopWatching.run();
-            flow.cancel();
+            List.copyOf(unsent.keySet()).forEach(delivery -> answerUnsent(delivery, WorkerCommand.Kind.RELEASE, null));
+            connection.leave(departure);
             endHandler.run();
         }
     }
 
-    @Override
-    public @Nullable Channel channel() {
-        return peer.channel();
-    }
-
-    @Override
-    public Future<Void> awaitQuota() {
-        return peer.awaitQuota();
-    }
-
-    @Override
-    public int lengthOf(EncodedEvent event) {
-        return event.message == null ? 0 : event.message.length();
-    }
-
-    @Override
-    public int batchBytes() {
-        return peer.batchBytes();
-    }
-
-    @Override
-    public boolean isFull() {
-        return isDisconnected
-                || peer.isFull()
-                || unacknowledged.size() >= peer.maxPendingEvents()
-                || unacknowledgedBytes >= peer.maxPendingBytes();
-    }
-
-    @Override
-    public Future<Void> onEvent(EncodedEvent event) {
-        if (isDisconnected) {
-            return Future.succeededFuture();
+    private final class PoolListener implements PoolConnection.Worker {
+        @Override
+        public int demand() {
+            return isSending || !unsent.isEmpty() || peer.isFull()
+                    ? 0
+                    : (int) Math.min(permits, MAX_PENDING_EVENTS - unanswered.size());
         }
-        MemberPeer.Outgoing message = event.message;
-        if (message == null) {
-            event.delivery.ack();
-            flow.permit(1);
-            return Future.succeededFuture();
-        }
-        if (message.length() > peer.maxEventLength()) {
-            event.delivery.nack(HandlerException.permanent(
-                    new PeerFailure("the event takes " + message.length() + " characters as JSON, but the limit is "
-                            + peer.maxEventLength() + "; read it with a Java client")));
-            flow.permit(1);
-            return Future.succeededFuture();
-        }
-        unacknowledged.put(event.deliveryId, event.delivery);
-        unacknowledgedBytes += event.delivery.event().pointer().length();
-        watchRecall(event.deliveryId, event.delivery);
-        return message.sender().get();
-    }
 
-    private void watchRecall(String deliveryId, Delivery<?> delivery) {
-        delivery.onRecall(() -> context.runOnContext(v -> {
-            if (!hasLeft && !isDisconnected && unacknowledged.containsKey(deliveryId)) {
-                peer.recall(id, deliveryId);
+        @Override
+        public int batchBytes() {
+            return PeerMembership.this.batchBytes();
+        }
+
+        @Override
+        public void authorize(StreamName stream) {
+            authorizer.accept(stream);
+        }
+
+        @Override
+        public void onEvents(List<WorkerEvent> events) {
+            if (!events.isEmpty()) {
+                events.forEach(event -> unsent.put(event.delivery(), event));
+                pump();
             }
-        }));
-    }
-
-    @Override
-    public void onEnd() {
-        leave();
-        peer.respond(PeerMessage.response("ended", id));
-    }
-
-    @Override
-    public void onFailure(Throwable cause) {
-        leave();
-        peer.sendError(id, toProblem(cause));
-    }
-
-    /** Restates the client's remedies in terms of the peer's protocol. */
-    private Throwable toProblem(Throwable cause) {
-        String rejoin = peer.joinRequest() + " again";
-        if (cause instanceof RejectedException && cause.getCause() instanceof ProblemException denied) {
-            return denied;
-        } else if (cause instanceof TruncatedException) {
-            return new ProblemException(
-                    410, cause.getMessage() + "; " + rejoin + " to resume at the oldest available event");
-        } else if (cause instanceof ClosedException closed && closed.isReplaced()) {
-            return new ProblemException(409, String.valueOf(cause.getMessage()));
-        } else if (cause instanceof ProcessingException timeout && timeout.getCause() == null) {
-            return new ProblemException(
-                    408,
-                    "reader was removed from its group because it did not acknowledge event " + timeout.pointer()
-                            + " in time; " + rejoin);
-        } else if (cause instanceof ProcessingException failed && failed.getCause() instanceof PeerFailure failure) {
-            return new ProblemException(
-                    422,
-                    "the last attempt to process event " + failed.pointer() + " failed: " + failure
-                            + "; fix the cause and " + rejoin + ", or set onFailure to skip or deadLetter");
         }
-        return cause;
+
+        @Override
+        public void onRecall(String delivery) {
+            if (unanswered.contains(delivery)) {
+                peer.recall(id, delivery);
+            } else {
+                answerUnsent(delivery, WorkerCommand.Kind.RELEASE, null);
+            }
+        }
+
+        @Override
+        public void onStale(String delivery) {
+            if (!hasLeft) {
+                peer.reportStale(id);
+            }
+        }
+
+        @Override
+        public void onEnd() {
+            leave();
+            peer.respond(PeerMessage.response("ended", id));
+        }
+
+        @Override
+        public void onFailure(Throwable cause) {
+            PeerMembership.this.onFailure(cause);
+        }
     }
 }

@@ -1,19 +1,17 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.flow.EventFlow;
+import io.headrace.bridge.flow.ContextLoop;
+import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ConsumerOptions;
-import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
-import io.headrace.client.ReaderOptions;
-import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.flow.BudgetOwner;
@@ -23,32 +21,41 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.UUID;
+import java.util.function.Consumer;
 
-/** Creates the reader group members of a gateway or bridge. Confined to its event loop. */
+/** Runs the connected workers of a gateway or bridge. Confined to its event loop. */
 public final class PeerMembershipManager {
     /** Identifies a reader in a group. Groups have scoped names, like streams. */
     public record Reader(StreamName group, String name) {}
 
-    // Once an owner has used half of its share, its further members get small buffers, so that it can have many more.
-    private static final int SMALL_PENDING_BYTES = 64 << 10;
+    /** Once an owner has used half of its share, its further workers get small batches, so that it can have many more. */
     private static final int SMALL_BATCH_BYTES = 16 << 10;
 
     private final HeadraceClient client;
     private final Context context;
+    private final FeedLoop loop;
     private final LargeEventFetcher largeEvents;
     private final MemoryLimiter state;
-    private final Set<MemoryLimiter.Reservation> reservations = new HashSet<>();
+    private final WorkerRouter router;
+    private final Set<PeerMembership> members = new LinkedHashSet<>();
+    private boolean isTicking;
 
     public PeerMembershipManager(
-            HeadraceClient client, Context context, LargeEventFetcher largeEvents, MemoryLimiter state) {
+            HeadraceClient client,
+            Context context,
+            LargeEventFetcher largeEvents,
+            MemoryLimiter state,
+            WorkerRouter router) {
         this.state = state;
         this.client = client;
         this.context = context;
+        this.loop = new ContextLoop(context);
         this.largeEvents = largeEvents;
+        this.router = router;
     }
 
     /**
@@ -101,59 +108,63 @@ public final class PeerMembershipManager {
                         .map(settings -> settings.streams().keySet()));
     }
 
-    /** Joins the group. The client replaces any member with the same name, on this or another node. */
+    /**
+     * Adds a worker to its pool, where it replaces any worker with the same name.
+     *
+     * @param id the peer's ID for the membership
+     * @param authorizer throws {@link ProblemException} if the peer may not read a stream
+     * @param endHandler called once when the membership ends
+     * @throws ProblemException if the peer's owner has used its share of the memory
+     */
     public PeerMembership join(
             Reader reader,
             ConsumerOptions options,
             String id,
             MemberPeer peer,
-            Function<StreamName, Future<?>> authorizer,
+            Consumer<StreamName> authorizer,
             long permits,
             Runnable endHandler) {
         BudgetOwner owner = peer.owner();
-        boolean isAmple = state.hasAmpleCapacity(owner);
-        long affordableBytes = Math.max(PeerMembership.MAX_PENDING_BYTES, state.available(owner) / 4);
-        long pendingBytes = isAmple ? Math.min(peer.maxPendingBytes(), affordableBytes) : SMALL_PENDING_BYTES;
-        int batchBytes = isAmple ? (int) Math.min(peer.batchBytes(), pendingBytes / 4) : SMALL_BATCH_BYTES;
-        GroupReader<byte[]> groupReader = group(reader)
-                .reader(reader.name, Serializers.bytes())
-                .with(options.withMaxPending(peer.maxPendingEvents(), pendingBytes));
-        long bufferBytes = pendingBytes + 4L * batchBytes;
-        MemoryLimiter.Reservation memory = state.reserve(owner, bufferBytes);
-        reservations.add(memory);
+        int batchBytes = state.hasAmpleCapacity(owner) ? peer.batchBytes() : SMALL_BATCH_BYTES;
+        MemoryLimiter.Reservation memory = state.reserve(owner, PeerLimits.SUBSCRIPTION_BYTES + batchBytes);
+        PoolKey pool = PoolKey.of(reader.group, owner, options);
         PeerMembership member = new PeerMembership(
-                id, reader.group, peer, authorizer, context, largeEvents, options.sessionTimeout(), () -> {
-                    reservations.remove(memory);
-                    memory.release();
-                    endHandler.run();
-                });
-        ReaderOptions readerOptions = EventFlow.readerOptions(batchBytes)
-                .withSegmentListener(segments -> context.runOnContext(
-                        nothing -> resize(member, memory, bufferBytes + PeerLimits.tailReaderBytes(segments))));
-        member.join(
-                groupReader
-                        .with(readerOptions)
-                        .withAuthorizer(member::authorize)
-                        .deliveries(),
-                permits);
+                id,
+                pool.group(),
+                peer,
+                authorizer,
+                largeEvents,
+                batchBytes,
+                worker -> new PoolConnection(
+                        loop,
+                        router,
+                        pool,
+                        owner,
+                        UUID.randomUUID().toString(),
+                        reader.name,
+                        options.ackTimeout(),
+                        worker));
+        members.add(member);
+        member.start(options.sessionTimeout(), permits, () -> {
+            members.remove(member);
+            memory.release();
+            endHandler.run();
+        });
+        if (!isTicking) {
+            scheduleTick();
+        }
         return member;
     }
 
-    /** Ends a member whose owner cannot afford the segments that it has acquired. */
-    private void resize(PeerMembership member, MemoryLimiter.Reservation memory, long bytes) {
-        try {
-            if (reservations.contains(memory)) {
-                memory.resize(bytes);
-            }
-        } catch (ProblemException shareUsed) {
-            member.onFailure(shareUsed);
+    private void scheduleTick() {
+        isTicking = !members.isEmpty();
+        if (isTicking) {
+            loop.schedule(PoolConnection.TICK_MILLIS, () -> {
+                scheduleTick();
+                WorkerRouter.Nodes nodes = router.nodes();
+                List.copyOf(members).forEach(member -> member.tick(nodes));
+            });
         }
-    }
-
-    /** Frees the memory of the remaining members, because the timers of their grace periods end with the event loop. */
-    public void close() {
-        reservations.forEach(MemoryLimiter.Reservation::release);
-        reservations.clear();
     }
 
     private ReaderGroup group(Reader reader) {

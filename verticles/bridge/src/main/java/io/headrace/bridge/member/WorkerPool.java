@@ -1,314 +1,514 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
-import io.headrace.bridge.protocol.PeerFailure;
-import io.headrace.bridge.protocol.PeerMessage;
-import io.headrace.client.Event;
+import io.headrace.bridge.flow.FeedLoop;
+import io.headrace.client.Delivery;
 import io.headrace.client.FailurePolicy;
 import io.headrace.codecs.flow.BudgetOwner;
-import io.headrace.formats.EventJson;
-import io.headrace.formats.LargeValueEncoder;
 import io.headrace.formats.ProblemException;
-import io.headrace.platform.LogLimiter;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.vertx.core.Context;
+import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Shares one member of a reader group between workers that fetch events. The member offers only one unfinished event per key, so
- * any worker can take any event. A delivery belongs to no connection: it ends with an answer or with its timeout. Confined to the
- * manager's event loop.
- *
- * <p>The pool knows no permissions. Its replies list the streams that it needs, and each fetch states which of them its worker may
- * read. The member reads a stream once one fetch has allowed it, and a fetch gets events only if it allows all such streams.
+ * any worker can take any event. Confined to the manager's event loop.
  */
-final class WorkerPool implements MemberPeer {
-    /** A pool without a fetch or a delivery gives its segments to the other members after this time. */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+final class WorkerPool {
+    /** The interval at which {@link #tick} must be called. */
+    static final long TICK_MILLIS = 250;
+
+    /** The pool keeps its segments for this time after the last request of a worker without a connection. */
+    private static final long IDLE_MILLIS = 5_000;
 
     /** The member reports lost data and a failed event only once, so these reports wait for workers that fetch rarely. */
-    private static final long REPORT_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long REPORT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private static final int DATA_LOST = 410;
-    private static final int EVENT_FAILED = 422;
+    /** The member's own acknowledgement timeout would end the pool, so it is extended at this interval. */
+    private static final long EXTENSION_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    // Many workers share these limits, so they are those of a Java consumer.
-    private static final int MAX_PENDING_EVENTS = 10_000;
-    private static final int MAX_PENDING_BYTES = 16 << 20;
+    /** Limits the deliveries that can arrive after the workers have become busy. */
+    private static final int MAX_ORDERED_EVENTS = 1_000;
 
-    /** A reply ends once it has this size. */
-    private static final int REPLY_BYTES = 1 << 20;
+    /** Smaller replies indicate slow workers, whose retries would wait behind the deliveries that are read ahead. */
+    private static final int MIN_READ_AHEAD = 16;
 
-    private static final long TICK_MILLIS = 500;
+    static final WorkerReply STOPPING = new WorkerReply.Unavailable("the node that serves these workers is stopping");
+    static final WorkerReply EXPIRED = new WorkerReply.Unavailable("the worker's session has ended");
 
-    private record QueuedEvent(ByteBuf json, Promise<Void> taken) {}
+    /** The surroundings of a pool. */
+    interface Host {
+        /**
+         * Reserves the memory of a session or a waiting fetch.
+         *
+         * @return an action that frees it
+         * @throws ProblemException if the owner has used its share
+         */
+        Runnable reserve(BudgetOwner owner);
 
-    private record WaitingFetch(int max, Duration ackTimeout, Promise<WorkerReply> reply) {}
+        /** Converts the member's error for the workers. */
+        WorkerReply.Failure describe(Throwable cause);
 
-    private record Lease(Duration timeout, long endNanos) {
-        Lease(Duration timeout) {
-            this(timeout, System.nanoTime() + timeout.toNanos());
+        /** Called once when the pool accepts no more commands. */
+        void onClosed();
+    }
+
+    private static final class Session extends LeaseTable.Holder {
+        final WorkerCommand.Session id;
+        final Runnable releaseMemory;
+
+        @Nullable
+        WaitingFetch fetch;
+
+        /** Why the pool has removed the worker. */
+        @Nullable
+        WorkerReply outcome;
+
+        /** Counts down while no fetch waits. Unlike a deadline, it does not advance while this process is paused. */
+        long remainingMillis;
+
+        boolean isDisconnected;
+
+        Session(WorkerCommand.Session id, Runnable releaseMemory) {
+            this.id = id;
+            this.releaseMemory = releaseMemory;
         }
     }
 
-    private final Context context;
-    private final BudgetOwner owner;
-    private final FailurePolicy onFailure;
-    private final String deliveryPrefix;
-    private final Runnable closeHandler;
-    private final LogLimiter log;
-    private final long timer;
+    private static final class WaitingFetch {
+        final @Nullable Session session;
+        final WorkerCommand.Limits limits;
+        final long deadlineMillis;
+        final Consumer<WorkerReply> handler;
 
+        WaitingFetch(
+                @Nullable Session session, WorkerCommand.Limits limits, long nowMillis, Consumer<WorkerReply> handler) {
+            this.session = session;
+            this.limits = limits;
+            this.deadlineMillis = nowMillis + limits.waitMillis();
+            this.handler = handler;
+        }
+    }
+
+    private final FeedLoop loop;
+    private final PoolKey key;
+    private final Host host;
+    private final LeaseTable table;
+    private final DeliveryInbox inbox;
+    private final PoolPermissions permissions = new PoolPermissions();
+    private final Map<String, Session> sessions = new LinkedHashMap<>();
+    private final Map<String, Session> sessionsByReader = new HashMap<>();
     private final Set<WaitingFetch> waiting = new LinkedHashSet<>();
 
-    // Keyed by the membership's delivery ID.
-    private final Map<String, QueuedEvent> queued = new LinkedHashMap<>();
-    private final Map<String, Lease> leases = new HashMap<>();
+    /** The waiting fetches that can take events, oldest first. */
+    private final Set<WaitingFetch> ready = new LinkedHashSet<>();
 
-    private final Set<String> readStreams = new HashSet<>();
-    private final Map<String, Promise<Void>> requestedStreams = new HashMap<>();
-
-    /** Null before the member has joined and after it has left. */
-    private @Nullable PeerMembership membership;
-
-    /** Why the membership has ended. It is kept until a fetch has received it. */
-    private @Nullable WorkerReply outcome;
-
-    /** The number of events that the waiting fetches can take. */
+    /** The number of events that the ready fetches can take. */
     private long demand;
 
-    /** The number of events that the membership may still send. */
-    private long permits;
+    /** The number of deliveries to keep available, so that a fast worker does not wait for the client's event loop. */
+    private int readAhead;
 
-    private long lastUseNanos = System.nanoTime();
+    /** Why the member has left. */
+    private @Nullable WorkerReply outcome;
+
+    private boolean isReported;
+    private long keepUntilMillis;
+    private long nextExtensionMillis;
+    private boolean isStopping;
     private boolean isClosed;
 
-    /**
-     * @param deliveryPrefix identifies this node in the delivery IDs that workers see
-     * @param closeHandler called once when the pool accepts no more commands
-     */
-    WorkerPool(
-            Context context,
-            BudgetOwner owner,
-            FailurePolicy onFailure,
-            String deliveryPrefix,
-            LogLimiter log,
-            Runnable closeHandler) {
-        this.context = context;
-        this.owner = owner;
-        this.onFailure = onFailure;
-        this.deliveryPrefix = deliveryPrefix;
-        this.closeHandler = closeHandler;
-        this.log = log;
-        this.timer = context.owner().setPeriodic(TICK_MILLIS, id -> tick());
+    /** @param idPrefix starts the IDs of all deliveries, and must be unique */
+    WorkerPool(FeedLoop loop, PoolKey key, String idPrefix, Host host) {
+        this.loop = loop;
+        this.key = key;
+        this.host = host;
+        this.table = new LeaseTable(loop, idPrefix, !(key.failurePolicy() instanceof FailurePolicy.Fail));
+        this.inbox = new DeliveryInbox(loop, this);
+        this.keepUntilMillis = loop.nowMillis();
+        this.nextExtensionMillis = keepUntilMillis + EXTENSION_MILLIS;
     }
 
     /** Joins the group, unless the pool has been closed. */
-    void join(Supplier<PeerMembership> member) {
+    void join(Supplier<Flowable<Delivery<byte[]>>> deliveries) {
         if (!isClosed) {
-            membership = member.get();
-            dispatch();
+            deliveries.get().subscribe(inbox);
         }
     }
 
     /** Completes when a fetch has stated whether its worker may read a stream. */
     Future<Void> authorize(String stream) {
-        if (readStreams.contains(stream)) {
-            return Future.succeededFuture();
-        }
         if (isClosed) {
-            return Future.failedFuture(denial());
+            return Future.failedFuture(PoolPermissions.denial());
         }
-        Promise<Void> decision = requestedStreams.computeIfAbsent(stream, added -> Promise.promise());
-        // The waiting fetches do not cover this stream.
-        replyToAll(noEvents());
-        return decision.future();
-    }
-
-    private static ProblemException denial() {
-        return new ProblemException(403, "permission denied");
-    }
-
-    Future<WorkerReply> fetch(WorkerCommand.Fetch request) {
-        if (!Collections.disjoint(readStreams, request.denied())) {
-            throw denial();
+        Future<Void> decision = permissions.request(stream);
+        if (!decision.isComplete()) {
+            // The waiting fetches do not cover this stream.
+            List.copyOf(waiting).forEach(this::replyWithoutEvents);
         }
-        WorkerReply.Fetched empty = noEvents();
-        if (!empty.streams().stream()
-                .allMatch(stream ->
-                        request.allowed().contains(stream) || request.denied().contains(stream))) {
-            return Future.succeededFuture(empty);
-        }
-        WorkerReply last = outcome;
-        if (last != null) {
-            onReported();
-            return Future.succeededFuture(last);
-        }
-        WaitingFetch fetch =
-                new WaitingFetch(request.max(), request.consumerOptions().ackTimeout(), Promise.promise());
-        waiting.add(fetch);
-        demand += fetch.max;
-        long timeout = context.owner().setTimer(request.waitMillis(), id -> reply(fetch, noEvents()));
-        decideStreams(request.allowed());
-        dispatch();
-        return fetch.reply.future().andThen(replied -> context.owner().cancelTimer(timeout));
+        return decision;
     }
 
-    private void decideStreams(Set<String> allowed) {
-        Map<String, Promise<Void>> decisions = Map.copyOf(requestedStreams);
-        requestedStreams.clear();
-        decisions.keySet().stream().filter(allowed::contains).forEach(readStreams::add);
-        decisions.forEach((stream, decision) -> decision.complete(null, allowed.contains(stream) ? null : denial()));
-    }
-
-    private WorkerReply.Fetched noEvents() {
-        Set<String> streams = new HashSet<>(readStreams);
-        streams.addAll(requestedStreams.keySet());
-        return new WorkerReply.Fetched(List.of(), List.of(), streams, false);
-    }
-
-    private void reply(WaitingFetch fetch, WorkerReply reply) {
-        if (waiting.remove(fetch)) {
-            demand -= fetch.max;
-            lastUseNanos = System.nanoTime();
-            fetch.reply.complete(reply);
-        }
-    }
-
-    private void replyToAll(WorkerReply reply) {
-        List.copyOf(waiting).forEach(fetch -> reply(fetch, reply));
-    }
-
-    private void dispatch() {
-        PeerMembership member = membership;
-        if (member == null) {
+    /** @throws ProblemException if the worker lacks the memory; the handler is then not called */
+    void fetch(WorkerCommand.Fetch request, Consumer<WorkerReply> handler) {
+        if (permissions.rejects(request)) {
+            handler.accept(WorkerPoolManager.toFailure(PoolPermissions.denial()));
             return;
         }
-        while (!waiting.isEmpty() && !queued.isEmpty()) {
-            serve(waiting.iterator().next(), member);
+        Session session = request.session() == null ? null : attach(request.session(), request.owner());
+        if (request.session() == null) {
+            keepFor(IDLE_MILLIS);
         }
-        long missing = Math.max(0, demand - permits);
-        permits += missing;
-        member.permit(missing);
+        if (session == null && (request.session() != null || isStopping)) {
+            handler.accept(isStopping ? STOPPING : EXPIRED);
+        } else if (!permissions.isCoveredBy(request)) {
+            handler.accept(fetched(session, List.of()));
+        } else if (session != null && session.outcome != null) {
+            handler.accept(session.outcome);
+        } else if (outcome != null) {
+            isReported = true;
+            handler.accept(outcome);
+        } else {
+            await(session, request, handler);
+        }
+        dispatch();
     }
 
-    private void serve(WaitingFetch fetch, PeerMembership member) {
-        List<String> deliveries = new ArrayList<>();
-        List<ByteBuf> events = new ArrayList<>();
-        long bytes = 0;
-        while (!queued.isEmpty() && events.size() < fetch.max && bytes < REPLY_BYTES) {
-            String delivery = queued.keySet().iterator().next();
-            ByteBuf json = take(delivery);
-            bytes += json.readableBytes();
-            leases.put(delivery, new Lease(fetch.ackTimeout));
-            member.extendTimeout(delivery);
-            deliveries.add(deliveryPrefix + delivery);
-            events.add(json);
+    private void await(@Nullable Session session, WorkerCommand.Fetch request, Consumer<WorkerReply> handler) {
+        Runnable releaseMemory = session == null ? host.reserve(request.owner()) : () -> {};
+        WaitingFetch fetch = new WaitingFetch(session, request.limits(), loop.nowMillis(), reply -> {
+            releaseMemory.run();
+            handler.accept(reply);
+        });
+        waiting.add(fetch);
+        if (session == null) {
+            markReady(fetch);
+        } else {
+            session.fetch = fetch;
+            wake(session);
         }
-        reply(fetch, new WorkerReply.Fetched(deliveries, events, Set.copyOf(readStreams), false));
+        permissions.decide(request.allowed());
     }
 
-    private ByteBuf take(String delivery) {
-        QueuedEvent event = Objects.requireNonNull(queued.remove(delivery));
-        event.taken.complete();
-        return event.json;
+    /** Returns the session of a fetch after ending its previous fetch, or null if the session has ended. */
+    private @Nullable Session attach(WorkerCommand.Session id, BudgetOwner owner) {
+        Session session = sessions.get(id.worker());
+        if (id.isNew() && (session == null || session.id.epoch() < id.epoch())) {
+            session = start(id, owner, session);
+        }
+        if (session == null || session.id.epoch() != id.epoch() || session.isDisconnected) {
+            return null;
+        }
+        if (session.fetch != null) {
+            replyWithoutEvents(session.fetch);
+        }
+        session.remainingMillis = key.sessionTimeoutMillis();
+        return session;
+    }
+
+    /** The peer may still be processing the events of its previous session, so only it can keep their keys in order. */
+    private Session start(WorkerCommand.Session id, BudgetOwner owner, @Nullable Session previous) {
+        Session session = new Session(id, host.reserve(owner));
+        if (previous != null) {
+            session.outcome = previous.outcome;
+            table.revoke(previous, session, offer -> false);
+            remove(previous, false);
+        }
+        Session namesake = sessionsByReader.get(id.reader());
+        // A later epoch cannot tell which of two workers has joined last.
+        if (namesake != null && id.epoch() == 0) {
+            table.revoke(namesake, session, offer -> true);
+            evict(
+                    namesake,
+                    new WorkerReply.Failure(
+                            409, "reader " + id.reader() + " was replaced by another reader with the same name"));
+        }
+        if (namesake == null || id.epoch() == 0) {
+            sessionsByReader.put(id.reader(), session);
+        }
+        sessions.put(id.worker(), session);
+        return session;
+    }
+
+    /** Keeps a session without deliveries only to tell its worker why. */
+    private void evict(Session session, WorkerReply reason) {
+        session.outcome = reason;
+        if (session.fetch != null) {
+            reply(session.fetch, reason);
+        }
+        if (session.isDisconnected) {
+            remove(session, false);
+        }
+    }
+
+    private void remove(Session session, boolean hasFailed) {
+        if (session.fetch != null) {
+            reply(session.fetch, EXPIRED);
+        }
+        table.revoke(session, null, offer -> hasFailed);
+        sessions.remove(session.id.worker());
+        sessionsByReader.remove(session.id.reader(), session);
+        session.releaseMemory.run();
+    }
+
+    void leave(WorkerCommand.Leave request) {
+        Session session = sessions.get(request.session().worker());
+        if (session == null || session.id.epoch() > request.session().epoch()) {
+            return;
+        }
+        if (request.departure() == WorkerCommand.Departure.DISCONNECTED && session.outcome == null) {
+            if (session.fetch != null) {
+                reply(session.fetch, EXPIRED);
+            }
+            session.isDisconnected = true;
+            session.remainingMillis = Math.min(LeaseTable.GRACE_MILLIS, key.sessionTimeoutMillis());
+        } else {
+            remove(session, request.departure() != WorkerCommand.Departure.RELEASED);
+        }
+        dispatch();
     }
 
     /** Returns whether a worker has yet to answer a delivery of this pool. */
-    boolean awaits(String deliveryId) {
-        return leases.containsKey(withoutPrefix(deliveryId));
+    boolean awaits(String delivery) {
+        return table.lease(delivery) != null;
     }
 
-    private String withoutPrefix(String deliveryId) {
-        return deliveryId.startsWith(deliveryPrefix) ? deliveryId.substring(deliveryPrefix.length()) : "";
+    /** @param member the name of this pool's member */
+    Stream<WorkerReply.Worker> workers(String member) {
+        return sessions.values().stream()
+                .filter(session -> session.outcome == null)
+                .map(session -> new WorkerReply.Worker(session.id.reader(), member, session.leases.size()));
     }
 
     /** Adds the streams that the pool reads and writes for its workers. */
     void addStreams(Set<String> read, Set<String> written) {
-        read.addAll(readStreams);
-        if (onFailure instanceof FailurePolicy.SendToDeadLetters policy) {
+        read.addAll(permissions.read());
+        if (key.failurePolicy() instanceof FailurePolicy.SendToDeadLetters policy) {
             written.add(policy.stream().toString());
         }
     }
 
-    /**
-     * Applies an answer.
-     *
-     * @param error the reason for a rejection
-     * @return false if the delivery is unknown, already answered or stale
-     */
-    boolean answer(String deliveryId, WorkerCommand.Kind kind, Exception error) {
-        String delivery = withoutPrefix(deliveryId);
-        Lease lease = leases.remove(delivery);
-        if (lease == null) {
-            return false;
-        }
-        lastUseNanos = System.nanoTime();
-        PeerMembership member = membership;
-        if (member == null) {
-            return false;
-        }
-        return switch (kind) {
-            case ACK -> member.answer(delivery, null);
-            case NACK -> member.answer(delivery, error);
-            case RELEASE -> {
-                member.release(delivery);
-                yield true;
+    /** Applies an answer to those of its deliveries that this pool awaits, and removes the accepted ones from {@code stale}. */
+    void answer(WorkerCommand.Answer answer, Set<String> stale) {
+        Set<Session> affected = new LinkedHashSet<>();
+        for (String delivery : answer.deliveries()) {
+            LeaseTable.Offer offer = table.lease(delivery);
+            if (offer == null) {
+                continue;
             }
-            case EXTEND -> {
-                leases.put(delivery, new Lease(lease.timeout));
-                member.extendTimeout(delivery);
-                yield true;
-            }
-        };
-    }
-
-    private void tick() {
-        long now = System.nanoTime();
-        List<Map.Entry<String, Lease>> overdue = leases.entrySet().stream()
-                .filter(lease -> now - lease.getValue().endNanos >= 0)
-                .map(lease -> Map.entry(lease.getKey(), lease.getValue()))
-                .toList();
-        for (Map.Entry<String, Lease> lease : overdue) {
-            var unused = answer(
-                    deliveryPrefix + lease.getKey(),
-                    WorkerCommand.Kind.NACK,
-                    new PeerFailure("the worker did not answer within "
-                            + lease.getValue().timeout.toSeconds() + " seconds"));
-        }
-        boolean hasReport = hasFailedWith(DATA_LOST) || hasFailedWith(EVENT_FAILED);
-        if (waiting.isEmpty() && now - lastUseNanos >= (hasReport ? REPORT_NANOS : IDLE_NANOS)) {
-            if (leases.isEmpty()) {
-                close();
+            if (offer.holder() instanceof Session session) {
+                affected.add(session);
             } else {
-                // A large event would hold memory that other pools are waiting for.
-                releaseQueued();
+                keepFor(IDLE_MILLIS);
+            }
+            if (table.answer(offer, answer.kind(), answer.reason()) && outcome == null) {
+                stale.remove(delivery);
+            }
+        }
+        affected.forEach(this::wake);
+        dispatch();
+    }
+
+    /** Accepts a delivery of the member. */
+    void add(Delivery<byte[]> delivery) {
+        LeaseTable.Offer offer = table.add(delivery);
+        delivery.onRecall(() -> loop.execute(() -> recall(offer)));
+    }
+
+    private void recall(LeaseTable.Offer offer) {
+        if (!isClosed) {
+            table.recall(offer);
+            if (offer.holder() instanceof Session session) {
+                // Lets the recalls that are already queued on the event loop join the same reply.
+                loop.execute(() -> {
+                    wake(session);
+                    dispatch();
+                });
             }
         }
     }
 
-    private void releaseQueued() {
-        List.copyOf(queued.keySet()).forEach(delivery -> recall("", delivery));
+    /** Serves a session's fetch with what only its worker may receive, or else lets it wait for other events. */
+    private void wake(Session session) {
+        WaitingFetch fetch = session.fetch;
+        if (fetch == null) {
+            return;
+        }
+        if (!session.recalls.isEmpty()) {
+            replyWithoutEvents(fetch);
+        } else if (!LeaseTable.isIsolated(session, loop.nowMillis())
+                && markReady(fetch)
+                && !session.reserved.isEmpty()) {
+            serve(fetch, session.reserved.size());
+        }
+    }
+
+    private boolean markReady(WaitingFetch fetch) {
+        if (fetch.limits.events() > 0 && !isStopping && ready.add(fetch)) {
+            demand += fetch.limits.events();
+        }
+        return ready.contains(fetch);
+    }
+
+    private void unmarkReady(WaitingFetch fetch) {
+        if (ready.remove(fetch)) {
+            demand -= fetch.limits.events();
+        }
+    }
+
+    /** Divides the available deliveries equally between the ready fetches, orders more, and closes an unused pool. */
+    void dispatch() {
+        if (isClosed) {
+            return;
+        }
+        while (table.available() > 0 && !ready.isEmpty()) {
+            serve(ready.iterator().next(), (table.available() + ready.size() - 1) / ready.size());
+        }
+        if (isUnused()) {
+            close();
+        } else {
+            inbox.order((int) Math.min(Math.max(demand, readAhead - table.available()), MAX_ORDERED_EVENTS));
+        }
+    }
+
+    private void serve(WaitingFetch fetch, int share) {
+        unmarkReady(fetch);
+        List<WorkerEvent> events = table.take(fetch.session, Math.min(share, fetch.limits.events()), fetch.limits);
+        if (!events.isEmpty()) {
+            readAhead = events.size() < MIN_READ_AHEAD ? 0 : 2 * events.size();
+            reply(fetch, fetched(fetch.session, events));
+        }
+    }
+
+    private WorkerReply fetched(@Nullable Session session, List<WorkerEvent> events) {
+        List<String> recalls = List.of();
+        if (session != null) {
+            recalls = List.copyOf(session.recalls);
+            session.recalls.clear();
+        }
+        return new WorkerReply.Fetched(events, recalls, permissions.listed(), false);
+    }
+
+    private void replyWithoutEvents(WaitingFetch fetch) {
+        reply(fetch, fetched(fetch.session, List.of()));
+    }
+
+    private void reply(WaitingFetch fetch, WorkerReply reply) {
+        waiting.remove(fetch);
+        unmarkReady(fetch);
+        if (fetch.session == null) {
+            keepFor(IDLE_MILLIS);
+        } else {
+            fetch.session.fetch = null;
+        }
+        fetch.handler.accept(reply);
+    }
+
+    private void keepFor(long millis) {
+        keepUntilMillis = Math.max(keepUntilMillis, loop.nowMillis() + millis);
+    }
+
+    /** Enforces all timeouts. */
+    void tick() {
+        if (isClosed) {
+            return;
+        }
+        long now = loop.nowMillis();
+        waiting.stream().filter(fetch -> now >= fetch.deadlineMillis).toList().forEach(this::replyWithoutEvents);
+        table.leases().stream()
+                .filter(offer -> offer.holder() == null && offer.isOverdue(now))
+                .toList()
+                .forEach(offer -> {
+                    table.expire(offer);
+                    keepFor(IDLE_MILLIS);
+                });
+        List.copyOf(sessions.values()).forEach(session -> check(session, now));
+        if (now >= nextExtensionMillis) {
+            nextExtensionMillis = now + EXTENSION_MILLIS;
+            Stream.concat(table.leases().stream(), table.waiting(sessions.values()))
+                    .forEach(offer -> offer.delivery.extendTimeout());
+        }
+        dispatch();
+    }
+
+    private void check(Session session, long now) {
+        session.remainingMillis -= session.fetch == null ? TICK_MILLIS : 0;
+        if (session.remainingMillis < 0) {
+            remove(session, session.isDisconnected);
+            return;
+        }
+        for (LeaseTable.Offer overdue : session.leases) {
+            if (overdue.isOverdue(now)) {
+                table.revoke(session, null, offer -> offer.isOverdue(now));
+                evict(
+                        session,
+                        new WorkerReply.Failure(
+                                WorkerReply.Failure.TIMED_OUT,
+                                "reader was removed from its group because it did not acknowledge event "
+                                        + overdue.pointer() + " in time"));
+                return;
+            }
+        }
+        wake(session);
+    }
+
+    /** Called when the group has processed all its events. */
+    void complete() {
+        end(new WorkerReply.Fetched(List.of(), List.of(), permissions.listed(), true));
+    }
+
+    /** Called when the member has failed, or must leave. */
+    void fail(Throwable cause) {
+        if (!isClosed && outcome == null) {
+            end(host.describe(cause));
+        }
+    }
+
+    private void end(WorkerReply result) {
+        outcome = result;
+        isReported = !waiting.isEmpty();
+        List.copyOf(waiting).forEach(fetch -> reply(fetch, result));
+        if (hasFailedWith(WorkerReply.Failure.DATA_LOST) || hasFailedWith(WorkerReply.Failure.EVENT_FAILED)) {
+            keepFor(REPORT_MILLIS);
+        }
+        dispatch();
+    }
+
+    private boolean hasFailedWith(int status) {
+        return outcome instanceof WorkerReply.Failure failure && failure.status() == status;
+    }
+
+    private boolean isUnused() {
+        if (isStopping) {
+            return table.leases().stream()
+                    .allMatch(offer -> offer.holder() instanceof Session session && session.isDisconnected);
+        }
+        if (isReported) {
+            // A new member would repeat the events that the other workers are still processing, out of order.
+            return table.leases().isEmpty() || !hasFailedWith(WorkerReply.Failure.EVENT_FAILED);
+        }
+        return sessions.isEmpty()
+                && waiting.isEmpty()
+                && table.leases().isEmpty()
+                && loop.nowMillis() >= keepUntilMillis;
+    }
+
+    /** Makes no further deliveries, and closes once the workers have answered the earlier ones. */
+    void stop() {
+        isStopping = true;
+        List.copyOf(ready).forEach(this::unmarkReady);
+        List.copyOf(table.leases()).forEach(this::recall);
+        dispatch();
     }
 
     /** Leaves the group. Deliveries that workers have not answered become stale. */
@@ -317,139 +517,10 @@ final class WorkerPool implements MemberPeer {
             return;
         }
         isClosed = true;
-        context.owner().cancelTimer(timer);
-        replyToAll(new WorkerReply.Failure(503, "the node that serves these workers is stopping; fetch again"));
-        releaseQueued();
-        if (membership != null) {
-            membership.leave();
-        }
-        decideStreams(Set.of());
-        closeHandler.run();
-    }
-
-    private void end(WorkerReply result) {
-        outcome = result;
-        if (!waiting.isEmpty()) {
-            replyToAll(result);
-            onReported();
-        }
-    }
-
-    /** After a failed event, a new member would repeat the events that the other workers are still processing, out of order. */
-    private void onReported() {
-        if (leases.isEmpty() || !hasFailedWith(EVENT_FAILED)) {
-            close();
-        }
-    }
-
-    private boolean hasFailedWith(int status) {
-        return outcome instanceof WorkerReply.Failure failure && failure.status() == status;
-    }
-
-    @Override
-    public Outgoing encode(JsonObject message, Event<byte[]> event) {
-        String delivery = message.getString(PeerMessage.DELIVERY);
-        Function<Event<byte[]>, JsonObject> converter = value -> JsonObject.of(
-                        PeerMessage.DELIVERY,
-                        deliveryPrefix + delivery,
-                        "attempt",
-                        message.getValue("attempt"),
-                        "stream",
-                        message.getValue("stream"))
-                .mergeIn(EventJson.compact(value));
-        byte[] json = LargeValueEncoder.accepts(event)
-                ? LargeValueEncoder.insert(
-                        LargeValueEncoder.withPlaceholder(event, converter).encode(), event.value())
-                : converter.apply(event).encode().getBytes(StandardCharsets.UTF_8);
-        return new Outgoing(json.length, () -> enqueue(delivery, json));
-    }
-
-    private Future<Void> enqueue(String delivery, byte[] json) {
-        if (queued.isEmpty()) {
-            // Lets the events that are already queued on the event loop join the same reply.
-            context.runOnContext(nothing -> dispatch());
-        }
-        QueuedEvent event = new QueuedEvent(Unpooled.wrappedBuffer(json), Promise.promise());
-        queued.put(delivery, event);
-        permits--;
-        return event.taken.future();
-    }
-
-    @Override
-    public void recall(String id, String deliveryId) {
-        if (membership != null && queued.containsKey(deliveryId)) {
-            var unused = take(deliveryId);
-            membership.release(deliveryId);
-        }
-    }
-
-    /** Workers have no connection that could go silent. */
-    @Override
-    public Runnable watchSilence(Duration timeout, Runnable onSilent) {
-        return () -> {
-            membership = null;
-            List.copyOf(queued.keySet()).forEach(this::take);
-        };
-    }
-
-    /** Receives only the message that the group has ended. */
-    @Override
-    public void respond(JsonObject message) {
-        end(new WorkerReply.Fetched(List.of(), List.of(), Set.copyOf(readStreams), true));
-    }
-
-    @Override
-    public void sendError(String id, Throwable cause) {
-        WorkerReply.Failure failure = WorkerPoolManager.toFailure(cause);
-        if (failure.status() == DATA_LOST || failure.status() == EVENT_FAILED) {
-            log.warn(
-                    "Reader {} of the HTTP workers of {} has left its group: {}",
-                    id,
-                    owner.account(),
-                    failure.detail());
-        }
-        end(failure);
-    }
-
-    @Override
-    public @Nullable Channel channel() {
-        return null;
-    }
-
-    @Override
-    public BudgetOwner owner() {
-        return owner;
-    }
-
-    /** The gateway that sends a response charges it to the worker. */
-    @Override
-    public Future<Void> awaitQuota() {
-        return Future.succeededFuture();
-    }
-
-    /** The member does not read the key of an event that exceeds a batch, so such events are delivered one at a time. */
-    @Override
-    public int batchBytes() {
-        return REPLY_BYTES;
-    }
-
-    @Override
-    public boolean isFull() {
-        return waiting.isEmpty();
-    }
-
-    @Override
-    public int maxPendingEvents() {
-        return MAX_PENDING_EVENTS;
-    }
-
-    @Override
-    public int maxPendingBytes() {
-        return MAX_PENDING_BYTES;
-    }
-
-    @Override
-    public String joinRequest() {
-        return "fetch";
+        List.copyOf(waiting).forEach(fetch -> reply(fetch, STOPPING));
+        inbox.close(() -> table.releaseWaiting(sessions.values()));
+        sessions.values().forEach(session -> session.releaseMemory.run());
+        permissions.decide(Set.of());
+        host.onClosed();
     }
 }

@@ -1,155 +1,203 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.bridge.member;
 
+import io.headrace.bridge.flow.ContextLoop;
+import io.headrace.bridge.flow.FeedLoop;
 import io.headrace.bridge.flow.MemoryLimiter;
-import io.headrace.bridge.flow.PeerLimits;
-import io.headrace.bridge.protocol.PeerMessage;
-import io.headrace.client.ConsumerOptions;
-import io.headrace.client.StreamName;
+import io.headrace.bridge.protocol.PeerFailure;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.ProcessingException;
+import io.headrace.client.RejectedException;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.ProblemException;
 import io.headrace.platform.LogLimiter;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.ArrayList;
+import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the {@link WorkerPool}s of a node. Confined to the event loop of the membership manager. */
+/** Runs the {@link WorkerPool}s of one event loop. Confined to it, except for {@link #submit}. */
 public final class WorkerPoolManager {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerPoolManager.class);
 
-    /** The longest timeout of a worker's delivery. The member's own timeout is longer, because it would end the pool. */
-    public static final Duration MAX_ACK_TIMEOUT = Duration.ofHours(12);
+    /** How long the workers of other nodes get to finish their events when this node stops. */
+    private static final long DRAIN_MILLIS = 2_000;
 
     private static final int LOG_LINES_PER_INTERVAL = 5;
 
+    private final HeadraceClient client;
     private final Context context;
-    private final PeerMembershipManager memberships;
+    private final FeedLoop loop;
     private final MemoryLimiter state;
-    private final String node;
+    private final WorkerRouter router;
     private final LogLimiter log = new LogLimiter(LOG, LOG_LINES_PER_INTERVAL);
+    private final Promise<Void> stopped = Promise.promise();
 
-    /** Keyed by group, and then by {@link WorkerCommand.Fetch#poolKey}. */
-    private final Map<String, Map<String, WorkerPool>> pools = new HashMap<>();
+    /** Keyed by group. */
+    private final Map<String, Map<PoolKey, PoolMember>> members = new HashMap<>();
 
-    /** @param node the ID of this node */
-    public WorkerPoolManager(Context context, PeerMembershipManager memberships, MemoryLimiter state, String node) {
+    private List<String> liveNodes = List.of();
+    private boolean isTicking;
+    private boolean isStopping;
+
+    /** @param router identifies this node and the others */
+    public WorkerPoolManager(HeadraceClient client, Context context, MemoryLimiter state, WorkerRouter router) {
+        this.client = client;
         this.context = context;
-        this.memberships = memberships;
+        this.loop = new ContextLoop(context);
         this.state = state;
-        this.node = node;
+        this.router = router;
     }
 
     /** Returns the start of the IDs of all deliveries that a node makes. */
     public static String deliveryPrefix(String node) {
-        return digest(node) + "-";
+        return PoolKey.digest(node) + "-";
     }
 
-    /** Returns a short hash of a text in hexadecimal digits, which is the same on all nodes. */
-    public static String digest(String text) {
-        return Long.toHexString(
-                UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).getLeastSignificantBits() << 16 >>> 16);
+    /** Executes a command, and calls the handler once on this manager's event loop. Thread-safe. */
+    void submit(WorkerCommand command, Consumer<WorkerReply> handler) {
+        loop.execute(() -> {
+            try {
+                execute(command, handler);
+            } catch (RuntimeException e) {
+                handler.accept(toFailure(e));
+            }
+        });
     }
 
-    /** Executes a command. The future does not fail. */
-    public Future<WorkerReply> handle(WorkerCommand command) {
-        return Future.succeededFuture(command)
-                .compose(received -> received instanceof WorkerCommand.Fetch fetch
-                        ? fetch(fetch)
-                        : Future.succeededFuture(answer((WorkerCommand.Answer) received)))
-                .otherwise(WorkerPoolManager::toFailure);
+    private void execute(WorkerCommand command, Consumer<WorkerReply> handler) {
+        Map<PoolKey, PoolMember> ofGroup = members.getOrDefault(command.group(), Map.of());
+        if (command instanceof WorkerCommand.Answer answer) {
+            handler.accept(answer(ofGroup, answer));
+        } else if (command instanceof WorkerCommand.Describe) {
+            handler.accept(new WorkerReply.Workers(ofGroup.entrySet().stream()
+                    .flatMap(member ->
+                            member.getValue().pool().workers(member.getKey().memberName(router.self())))
+                    .limit(WorkerCommand.Describe.MAX_WORKERS)
+                    .toList()));
+        } else if (command instanceof WorkerCommand.Leave leave) {
+            Optional.ofNullable(ofGroup.get(leave.pool()))
+                    .ifPresent(member -> member.pool().leave(leave));
+            handler.accept(new WorkerReply.Answered(List.of()));
+        } else {
+            WorkerCommand.Fetch fetch = (WorkerCommand.Fetch) command;
+            PoolMember member = ofGroup.get(fetch.pool());
+            if (member != null) {
+                member.pool().fetch(fetch, handler);
+            } else if (isStopping) {
+                handler.accept(WorkerPool.STOPPING);
+            } else if (fetch.session() != null && !fetch.session().isNew()) {
+                handler.accept(WorkerPool.EXPIRED);
+            } else {
+                start(fetch, handler);
+            }
+        }
     }
 
-    private Future<WorkerReply> fetch(WorkerCommand.Fetch request) {
-        MemoryLimiter.Reservation memory = state.reserve(request.owner(), PeerLimits.SUBSCRIPTION_BYTES);
-        return Future.succeededFuture(request)
-                .compose(admitted -> poolOf(admitted).fetch(admitted))
-                .andThen(replied -> memory.release());
+    private void start(WorkerCommand.Fetch first, Consumer<WorkerReply> handler) {
+        PoolMember member = new PoolMember(loop, client, state, first, router.self(), log, () -> remove(first.pool()));
+        members.computeIfAbsent(first.group(), group -> new HashMap<>()).put(first.pool(), member);
+        if (!isTicking) {
+            liveNodes = router.nodes().live();
+            scheduleTick();
+        }
+        member.pool().fetch(first, handler);
+        member.start(context, router.self());
+        removePredecessors(member);
     }
 
-    private WorkerPool poolOf(WorkerCommand.Fetch request) {
-        String key = request.poolKey();
-        WorkerPool pool = pools.getOrDefault(request.group(), Map.of()).get(key);
-        return pool != null ? pool : start(request, key);
+    /** A node that the others have excluded must not remove their members. */
+    private void removePredecessors(PoolMember member) {
+        WorkerRouter.Nodes nodes = router.nodes();
+        if (nodes.live().contains(router.self())) {
+            member.removePredecessors(nodes.live());
+        }
     }
 
-    private WorkerPool start(WorkerCommand.Fetch request, String key) {
-        String group = request.group();
-        // With the same name after a restart, the member replaces its predecessor without waiting for the session
-        // timeout.
-        var reader = new PeerMembershipManager.Reader(StreamName.of(group), "workers-" + digest(key + node));
-        ConsumerOptions options = request.consumerOptions().withAckTimeout(MAX_ACK_TIMEOUT.multipliedBy(2));
-        MemoryLimiter.Reservation memory = state.reserve(request.owner(), PeerLimits.SUBSCRIPTION_BYTES);
-        WorkerPool pool =
-                new WorkerPool(context, request.owner(), options.onFailure(), deliveryPrefix(node), log, () -> {
-                    memory.release();
-                    pools.computeIfPresent(group, (name, ofGroup) -> {
-                        ofGroup.remove(key);
-                        return ofGroup.isEmpty() ? null : ofGroup;
-                    });
-                });
-        pools.computeIfAbsent(group, name -> new HashMap<>()).put(key, pool);
-        // All streams are authorized in advance, because no worker may be waiting when the member acquires a segment.
-        memberships
-                .streamsOf(reader.group())
-                .compose(streams ->
-                        Future.all(streams.stream().map(pool::authorize).toList()))
-                .map(authorized -> {
-                    pool.join(() -> memberships.join(
-                            reader,
-                            options,
-                            reader.name(),
-                            pool,
-                            stream -> pool.authorize(stream.toString()),
-                            0,
-                            () -> {}));
-                    return pool;
-                })
-                .onFailure(cause -> pool.sendError(reader.name(), cause));
-        return pool;
+    private void remove(PoolKey key) {
+        members.computeIfPresent(key.group(), (group, ofGroup) -> {
+            ofGroup.remove(key);
+            return ofGroup.isEmpty() ? null : ofGroup;
+        });
+        if (isStopping && members.isEmpty()) {
+            stopped.tryComplete();
+        }
     }
 
-    private WorkerReply answer(WorkerCommand.Answer answer) {
-        Exception error = PeerMessage.parse(answer.reason()).error();
-        List<WorkerPool> candidates = pools.getOrDefault(answer.group(), Map.of()).values().stream()
-                .filter(pool -> pool.owner().account().equals(answer.account()))
+    private List<PoolMember> all() {
+        return members.values().stream()
+                .flatMap(ofGroup -> ofGroup.values().stream())
+                .toList();
+    }
+
+    /** Uses one-shot timers, which do not fire in a burst after a process pause. */
+    private void scheduleTick() {
+        isTicking = !members.isEmpty();
+        if (isTicking) {
+            loop.schedule(WorkerPool.TICK_MILLIS, () -> {
+                scheduleTick();
+                all().forEach(member -> member.pool().tick());
+                List<String> previous = liveNodes;
+                liveNodes = router.nodes().live();
+                if (!liveNodes.containsAll(previous)) {
+                    all().forEach(this::removePredecessors);
+                }
+            });
+        }
+    }
+
+    private static WorkerReply answer(Map<PoolKey, PoolMember> ofGroup, WorkerCommand.Answer answer) {
+        List<WorkerPool> pools = ofGroup.entrySet().stream()
+                .filter(member -> member.getKey().account().equals(answer.account()))
+                .map(member -> member.getValue().pool())
                 .filter(pool -> answer.deliveries().stream().anyMatch(pool::awaits))
                 .toList();
         if (!answer.isAuthorized()) {
             WorkerReply.Permissions needed = new WorkerReply.Permissions(new HashSet<>(), new HashSet<>());
-            candidates.forEach(pool -> pool.addStreams(needed.read(), needed.written()));
+            pools.forEach(pool -> pool.addStreams(needed.read(), needed.written()));
             return needed;
         }
-        List<String> stale = new ArrayList<>();
-        for (String delivery : answer.deliveries()) {
-            if (candidates.stream().noneMatch(pool -> pool.answer(delivery, answer.kind(), error))) {
-                stale.add(delivery);
-            }
-        }
-        return new WorkerReply.Answered(stale);
+        Set<String> stale = new LinkedHashSet<>(answer.deliveries());
+        pools.forEach(pool -> pool.answer(answer, stale));
+        return new WorkerReply.Answered(List.copyOf(stale));
     }
 
-    static WorkerReply.Failure toFailure(Throwable cause) {
-        if (HttpErrorMapper.map(cause) instanceof ProblemException problem) {
+    /** Converts the error of a member, or of reading its event. */
+    public static WorkerReply.Failure toFailure(Throwable cause) {
+        if (cause instanceof ProcessingException failed && failed.getCause() instanceof PeerFailure failure) {
+            return new WorkerReply.Failure(
+                    WorkerReply.Failure.EVENT_FAILED,
+                    "the last attempt to process event " + failed.pointer() + " failed: " + failure);
+        }
+        Throwable original = cause instanceof RejectedException && cause.getCause() instanceof ProblemException denied
+                ? denied
+                : cause;
+        if (HttpErrorMapper.map(original) instanceof ProblemException problem) {
             return new WorkerReply.Failure(problem.status(), String.valueOf(problem.getMessage()));
         }
         LOG.error("Unexpected error in a worker pool", cause);
         return new WorkerReply.Failure(500, "internal error");
     }
 
-    /** Closes all pools. */
-    public void close() {
-        pools.values().stream()
-                .flatMap(ofGroup -> ofGroup.values().stream())
-                .toList()
-                .forEach(WorkerPool::close);
+    /** Closes all pools, after a short wait for the answers to their deliveries. */
+    public Future<Void> stop() {
+        isStopping = true;
+        all().forEach(member -> member.pool().stop());
+        if (members.isEmpty()) {
+            stopped.tryComplete();
+        } else {
+            loop.schedule(
+                    DRAIN_MILLIS, () -> all().forEach(member -> member.pool().close()));
+        }
+        return stopped.future();
     }
 }

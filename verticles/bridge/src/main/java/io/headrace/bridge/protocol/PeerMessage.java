@@ -5,7 +5,6 @@ import io.headrace.bridge.table.TableSelection;
 import io.headrace.bridge.table.WatchRequest;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.FailurePolicy;
-import io.headrace.client.HandlerException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.PositionConflictException;
@@ -13,6 +12,7 @@ import io.headrace.client.RetryPolicy;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.TableName;
+import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.JsonBody;
@@ -281,7 +281,11 @@ public final class PeerMessage {
     /** Returns the reader name, or null if it is absent. */
     @Nullable
     public String reader() {
-        return body.has("reader") ? body.text("reader") : null;
+        String name = body.has("reader") ? body.text("reader") : null;
+        if (name != null && !Names.isUserName(name)) {
+            throw body.badField("reader", "must consist of up to 255 letters, digits, dots and hyphens");
+        }
+        return name;
     }
 
     /** Returns the streams to create the group with, or an empty list if the group must already exist. */
@@ -341,17 +345,16 @@ public final class PeerMessage {
     }
 
     /** Returns why a group member could not process an event, shortened to the length that a dead letter stores. */
-    public Exception error() {
+    public Rejection rejection() {
         String error = body.textOr("error", "rejected by the reader");
-        PeerFailure failure = new PeerFailure(error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)));
         boolean isPermanent = body.flag("permanent");
-        if (!body.has(DELAY)) {
-            return isPermanent ? HandlerException.permanent(failure) : failure;
-        }
-        if (isPermanent) {
+        if (isPermanent && body.has(DELAY)) {
             throw body.badField(DELAY, "cannot be combined with permanent");
         }
-        return HandlerException.retryAfter(Duration.ofMillis(body.number(DELAY, 0, MAX_WAIT.toMillis())), failure);
+        return new Rejection(
+                error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)),
+                isPermanent,
+                body.has(DELAY) ? body.number(DELAY, 0, MAX_WAIT.toMillis()) : Rejection.DEFAULT_DELAY);
     }
 
     /** Returns whether an acknowledgement also covers the earlier deliveries. */

@@ -5,7 +5,6 @@ import io.headrace.bridge.flow.LargeEventFetcher;
 import io.headrace.bridge.flow.MemoryLimiter;
 import io.headrace.bridge.flow.UnsentBytesLimiter;
 import io.headrace.bridge.member.PeerMembershipManager;
-import io.headrace.bridge.member.WorkerPoolManager;
 import io.headrace.bridge.protocol.SocketFormat;
 import io.headrace.bridge.publish.GatewayPublisher;
 import io.headrace.bridge.publish.ProducerDispatcher;
@@ -14,7 +13,6 @@ import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
 import io.headrace.security.Principal;
-import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HeartbeatParameter;
@@ -117,7 +115,7 @@ public final class DataApi implements SocketEnvironment {
                 owners.register("pages and table values", new ByteBudget(options.maxBytesInFlight())));
         this.producers = node.producers(client, context);
         producers.reportTo(owners::register);
-        this.memberships = new PeerMembershipManager(client, context, largeEvents, state);
+        this.memberships = new PeerMembershipManager(client, context, largeEvents, state, node.workerRouter());
         this.budget = owners.register("appends and updates", new ByteBudget(options.maxBytesInFlight()));
         this.receiveBudget =
                 owners.register("partly received requests", new ByteBudget(options.maxBytesInFlight() / 2));
@@ -151,13 +149,9 @@ public final class DataApi implements SocketEnvironment {
         new StreamMaintenanceRoutes(client, api.context, bodyReader).mount(router);
         new DeadLetterRoutes(client, api.context, api.largeEvents, bodyReader, api.responses, node.replayPermits)
                 .mount(router);
-        new GroupRoutes(client, api.context, bodyReader, options.clock()).mount(router);
-        WorkerBus workers = node.workerBus(vertx);
-        if (node.claimWorkerPools()) {
-            router.onShutdown(workers.serve(
-                    api.context, new WorkerPoolManager(api.context, api.memberships, api.state, workers.self())));
-        }
-        new WorkerRoutes(api.context, workers, api.auth, bodyReader).mount(router);
+        new GroupRoutes(client, api.context, bodyReader, options.clock(), node.workerRouter()).mount(router);
+        router.onShutdown(node.startWorkerPools(client, api.context)::stop);
+        new WorkerRoutes(api.context, node.workerRouter(), api.auth, bodyReader, api.largeEvents).mount(router);
         new TableRoutes(client, api.context, bodyReader, api.responses, api.reader.watches(), options).mount(router);
         ApiSpecRoutes.mount(router);
         api.scheduleTick(vertx);
@@ -207,10 +201,7 @@ public final class DataApi implements SocketEnvironment {
                     open.forEach(SocketSession::sendCloseFrame);
                     return null;
                 })
-                .andThen(closed -> {
-                    reader.close();
-                    memberships.close();
-                });
+                .andThen(closed -> reader.close());
     }
 
     private void upgrade(RoutingContext request) {

@@ -2,15 +2,20 @@
 package io.headrace.verticles.gateway.data;
 
 import io.headrace.bridge.flow.MemoryLimiter;
+import io.headrace.bridge.member.LocalWorkerRouter;
+import io.headrace.bridge.member.WorkerPoolManager;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.bridge.publish.ProducerDispatcher;
 import io.headrace.bridge.publish.ProducerRegistry;
 import io.headrace.client.HeadraceClient;
 import io.headrace.codecs.flow.ByteBudget;
 import io.headrace.verticles.bus.WorkerBus;
+import io.headrace.verticles.cluster.ClusterView;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.http.DeadLetterRoutes;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Determines the number of a node's gateway instances, and holds the state that they share. Thread-safe. */
@@ -28,8 +33,8 @@ public final class GatewayResources {
     private final DataOptions options;
     private final int instances;
     private @Nullable ProducerDispatcher producers;
-    private @Nullable WorkerBus workerBus;
-    private boolean hasWorkerPools;
+    private LocalWorkerRouter localPools;
+    private WorkerRouter workerRouter;
 
     /** @param options the limits for each instance */
     public GatewayResources(DataOptions options, int cores) {
@@ -37,6 +42,8 @@ public final class GatewayResources {
         long affordable = Math.round((double) Runtime.getRuntime().maxMemory()
                 / Math.max(HEAP_PER_INSTANCE, 16L * options.maxMessageBytes()));
         this.instances = (int) Math.max(1, Math.min(Math.min(cores, MAX_INSTANCES), affordable));
+        this.localPools = new LocalWorkerRouter("local", instances);
+        this.workerRouter = localPools;
     }
 
     /** Returns the number of instances: one per core up to 16, provided that the heap has room for their budgets. */
@@ -53,23 +60,28 @@ public final class GatewayResources {
         return producers.forLoop(loop);
     }
 
-    /** Connects the HTTP workers to the other nodes of a cluster. Call before the first instance starts. */
-    public synchronized void setWorkerBus(WorkerBus bus) {
-        workerBus = bus;
+    /**
+     * Connects the workers of reader groups to the other nodes of a cluster. Call before the first instance starts.
+     *
+     * @param node the ID of this node
+     * @return the bus, which the caller must start
+     */
+    public synchronized WorkerBus shareWorkerPools(Vertx vertx, String node, Supplier<ClusterView> view) {
+        localPools = new LocalWorkerRouter(node, instances);
+        WorkerBus bus = new WorkerBus(vertx, localPools, view);
+        workerRouter = bus;
+        return bus;
     }
 
-    synchronized WorkerBus workerBus(Vertx vertx) {
-        if (workerBus == null) {
-            workerBus = WorkerBus.local(vertx);
-        }
-        return workerBus;
+    synchronized WorkerRouter workerRouter() {
+        return workerRouter;
     }
 
-    /** Returns true to the first instance, which runs the node's worker pools. */
-    synchronized boolean claimWorkerPools() {
-        boolean isFirst = !hasWorkerPools;
-        hasWorkerPools = true;
-        return isFirst;
+    /** Gives an instance its share of the node's worker pools. */
+    synchronized WorkerPoolManager startWorkerPools(HeadraceClient client, Context loop) {
+        WorkerPoolManager pools = new WorkerPoolManager(client, loop, state, workerRouter);
+        localPools.add(pools);
+        return pools;
     }
 
     DataOptions options() {

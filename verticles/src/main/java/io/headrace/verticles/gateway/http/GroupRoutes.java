@@ -2,6 +2,9 @@
 package io.headrace.verticles.gateway.http;
 
 import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.bridge.member.WorkerCommand;
+import io.headrace.bridge.member.WorkerReply;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -23,8 +26,10 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -38,12 +43,22 @@ public final class GroupRoutes {
     private static final String NAME = "readerGroupName";
     private static final String STREAMS = "streamList";
 
+    /** A node that has just failed must not delay the report. */
+    private static final long WORKER_QUERY_MILLIS = 2_000;
+
     private final HeadraceClient client;
     private final Context loop;
     private final InstantSource clock;
     private final RequestBodyReader bodyReader;
+    private final WorkerRouter pools;
 
-    public GroupRoutes(HeadraceClient client, Context loop, RequestBodyReader bodyReader, InstantSource clock) {
+    public GroupRoutes(
+            HeadraceClient client,
+            Context loop,
+            RequestBodyReader bodyReader,
+            InstantSource clock,
+            WorkerRouter pools) {
+        this.pools = pools;
         this.bodyReader = bodyReader;
         this.client = client;
         this.loop = loop;
@@ -103,11 +118,35 @@ public final class GroupRoutes {
 
     private Future<?> lag(RoutingContext context) {
         return RxFutureAdapter.toFuture(loop, GroupReport.of(client, group(context), clock))
-                .map(json -> {
+                .compose(json -> {
                     json.getJsonArray("streams").forEach(stream -> authorizeStream(context, (String) stream));
-                    return json;
+                    return workers(new StreamName(context.pathParam("scope"), context.pathParam("group")))
+                            .map(workers -> json.put("workers", workers));
                 })
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json));
+    }
+
+    /** Lists the connected workers, which the group's state does not contain. */
+    private Future<JsonArray> workers(StreamName group) {
+        WorkerCommand query = new WorkerCommand.Describe(group.toString());
+        List<Future<WorkerReply>> replies = pools.nodes().live().stream()
+                .map(node -> pools.request(node, query, loop).timeout(WORKER_QUERY_MILLIS, TimeUnit.MILLISECONDS))
+                .toList();
+        return Future.join(replies)
+                .otherwiseEmpty()
+                .map(joined -> new JsonArray(replies.stream()
+                        .flatMap(reply -> reply.result() instanceof WorkerReply.Workers found
+                                ? found.workers().stream()
+                                : Stream.empty())
+                        .sorted(Comparator.comparing(WorkerReply.Worker::reader))
+                        .map(worker -> JsonObject.of(
+                                "reader",
+                                worker.reader(),
+                                "member",
+                                worker.member(),
+                                "unanswered",
+                                worker.unanswered()))
+                        .toList()));
     }
 
     private ReaderGroup group(RoutingContext context) {

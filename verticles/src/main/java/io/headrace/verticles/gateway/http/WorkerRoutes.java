@@ -1,22 +1,31 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.gateway.http;
 
+import io.headrace.bridge.flow.LargeEventFetcher;
+import io.headrace.bridge.member.PoolKey;
 import io.headrace.bridge.member.WorkerCommand;
+import io.headrace.bridge.member.WorkerEvent;
 import io.headrace.bridge.member.WorkerPoolManager;
 import io.headrace.bridge.member.WorkerReply;
+import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.bridge.protocol.PeerMessage;
+import io.headrace.bridge.protocol.Rejection;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Event;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.StreamName;
+import io.headrace.formats.EventJson;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
+import io.headrace.formats.LargeValueEncoder;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.Action;
 import io.headrace.security.Operation;
-import io.headrace.verticles.bus.WorkerBus;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
 import io.headrace.verticles.gateway.RequestAdmission;
+import io.headrace.verticles.vertx.Channels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Context;
@@ -25,12 +34,15 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -46,6 +58,8 @@ public final class WorkerRoutes {
     private static final Set<String> NACK_FIELDS =
             Set.of(PeerMessage.DELIVERY, DELIVERIES, "error", "permanent", "delayMillis");
     private static final int MAX_EVENTS = 1_000;
+    private static final int MAX_BYTES = 1 << 20;
+    private static final Duration MAX_ACK_TIMEOUT = Duration.ofHours(12);
     private static final int DEFAULT_WAIT_SECONDS = 20;
 
     /** Shorter than the response deadline, and than the timeout of typical proxies. */
@@ -55,13 +69,20 @@ public final class WorkerRoutes {
     private static final long ROUND_MILLIS = 2_000;
 
     private final Context loop;
-    private final WorkerBus bus;
+    private final WorkerRouter pools;
+    private final LargeEventFetcher largeEvents;
     private final HttpAuthHandler auth;
     private final RequestBodyReader bodyReader;
 
-    public WorkerRoutes(Context loop, WorkerBus bus, HttpAuthHandler auth, RequestBodyReader bodyReader) {
+    public WorkerRoutes(
+            Context loop,
+            WorkerRouter pools,
+            HttpAuthHandler auth,
+            RequestBodyReader bodyReader,
+            LargeEventFetcher largeEvents) {
         this.loop = loop;
-        this.bus = bus;
+        this.pools = pools;
+        this.largeEvents = largeEvents;
         this.auth = auth;
         this.bodyReader = bodyReader;
     }
@@ -101,27 +122,30 @@ public final class WorkerRoutes {
         if (deliveries.size() > MAX_EVENTS) {
             throw body.badField(DELIVERIES, "must have at most " + MAX_EVENTS + " elements, got " + deliveries.size());
         }
-        // Rejects invalid fields with their names.
-        var unused = PeerMessage.of(body).error();
+        Rejection reason =
+                kind == WorkerCommand.Kind.NACK ? PeerMessage.of(body).rejection() : null;
         // A worker that has lost a permission may still finish its events, but neither keep them nor cause dead
         // letters.
         boolean isAuthorized =
                 !auth.isEnabled() || kind == WorkerCommand.Kind.ACK || kind == WorkerCommand.Kind.RELEASE;
         List<Future<List<String>>> results = new ArrayList<>();
+        WorkerRouter.Nodes nodes = pools.nodes();
+        // This node reports the deliveries of a departed node as stale.
         deliveries.stream()
-                .collect(Collectors.groupingBy(bus::nodeOf))
+                .collect(
+                        Collectors.groupingBy(delivery -> nodes.nodeOf(delivery).orElse(pools.self())))
                 .forEach((node, ofNode) -> results.add(send(
                         context,
                         node,
                         new WorkerCommand.Answer(
-                                groupOf(context), accountOf(context), kind, ofNode, json, isAuthorized))));
+                                groupOf(context), accountOf(context), kind, ofNode, reason, isAuthorized))));
         return Future.all(results).map(all -> results.stream()
                 .flatMap(stale -> stale.result().stream())
                 .toList());
     }
 
     private Future<List<String>> send(RoutingContext context, String node, WorkerCommand.Answer answer) {
-        return bus.send(loop, node, answer).compose(reply -> {
+        return pools.request(node, answer, loop).compose(reply -> {
             if (requireSuccess(reply) instanceof WorkerReply.Permissions needed) {
                 needed.read()
                         .forEach(stream ->
@@ -141,7 +165,10 @@ public final class WorkerRoutes {
 
     private static WorkerReply requireSuccess(WorkerReply reply) {
         if (reply instanceof WorkerReply.Failure failure) {
-            throw new ProblemException(failure.status(), failure.detail());
+            throw failure.toProblem("fetch");
+        }
+        if (reply instanceof WorkerReply.Unavailable outage) {
+            throw new ProblemException(503, outage.detail() + "; send the request again");
         }
         return reply;
     }
@@ -161,27 +188,27 @@ public final class WorkerRoutes {
 
     private final class FetchRequest {
         private final RoutingContext context;
-        private final String group;
-        private final String options;
+        private final PoolKey pool;
+        private final Duration ackTimeout;
         private final int max;
         private final long endNanos;
 
         FetchRequest(RoutingContext context, String json) {
             JsonBody body = JsonBody.parse(json).allowOnly(FETCH_FIELDS);
             this.context = context;
-            this.group = groupOf(context);
             this.max = body.has("max") ? (int) body.number("max", 1, MAX_EVENTS) : 1;
             long seconds = body.has("wait") ? body.number("wait", 1, MAX_WAIT_SECONDS) : DEFAULT_WAIT_SECONDS;
             this.endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
             if (body.has(ACK_TIMEOUT)) {
-                var unused = body.number(ACK_TIMEOUT, 1, WorkerPoolManager.MAX_ACK_TIMEOUT.toSeconds());
+                var unused = body.number(ACK_TIMEOUT, 1, MAX_ACK_TIMEOUT.toSeconds());
             }
-            if (PeerMessage.of(body).consumerOptions().onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
+            ConsumerOptions options = PeerMessage.of(body).consumerOptions();
+            if (options.onFailure() instanceof FailurePolicy.SendToDeadLetters policy) {
                 // The pool writes dead letters with the node's credentials.
                 HttpAuthHandler.require(context, on(Operation.WRITE_STREAM, policy.stream()));
             }
-            // The body may be padded to the size limit.
-            this.options = json.isBlank() ? "" : new JsonObject(json).encode();
+            this.pool = PoolKey.of(StreamName.of(groupOf(context)), HttpAuthHandler.ownerOf(context), options);
+            this.ackTimeout = options.ackTimeout();
         }
 
         /** @param streams the streams for which the pool needs the worker's permission */
@@ -192,22 +219,24 @@ public final class WorkerRoutes {
                             Collectors.toSet()));
             long remainingMillis = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
             WorkerCommand.Fetch fetch = new WorkerCommand.Fetch(
-                    group,
+                    pool,
                     HttpAuthHandler.ownerOf(context),
-                    options,
-                    max,
-                    Math.max(1, Math.min(ROUND_MILLIS, remainingMillis)),
+                    null,
+                    new WorkerCommand.Limits(
+                            max,
+                            MAX_BYTES,
+                            Math.max(1, Math.min(ROUND_MILLIS, remainingMillis)),
+                            ackTimeout.toMillis()),
                     byPermission.getOrDefault(true, Set.of()),
                     byPermission.getOrDefault(false, Set.of()));
-            String node = bus.nodeOf(fetch);
-            bus.send(loop, node, fetch)
-                    .map(reply -> {
+            String node = pools.nodes().nodeOf(pool);
+            pools.request(node, fetch, loop)
+                    .compose(reply -> {
                         if (reply instanceof WorkerReply.Failure failure && failure.status() == 403) {
                             // Audits the denial.
                             fetch.denied().forEach(stream -> HttpAuthHandler.require(context, read(stream)));
                         }
-                        onFetched(node, (WorkerReply.Fetched) requireSuccess(reply));
-                        return reply;
+                        return onFetched(node, (WorkerReply.Fetched) requireSuccess(reply));
                     })
                     .onFailure(cause -> {
                         if (!RequestAdmission.isAbandoned(context)) {
@@ -220,38 +249,89 @@ public final class WorkerRoutes {
             return on(Operation.READ_STREAM, StreamName.of(stream));
         }
 
-        private void onFetched(String node, WorkerReply.Fetched fetched) {
+        private Future<Void> onFetched(String node, WorkerReply.Fetched fetched) {
+            List<WorkerEvent> events = fetched.events();
             if (RequestAdmission.isAbandoned(context)) {
-                release(node, fetched.deliveries());
-            } else if (fetched.deliveries().isEmpty() && !fetched.hasEnded() && System.nanoTime() - endNanos < 0) {
+                var unused = answer(node, WorkerCommand.Kind.RELEASE, deliveriesOf(events));
+            } else if (events.isEmpty() && !fetched.hasEnded() && System.nanoTime() - endNanos < 0) {
                 send(fetched.streams());
+            } else if (events.size() == 1 && !WorkerEvent.isLoaded(events.get(0).event())) {
+                return load(node, events.get(0), fetched.streams());
             } else {
-                List<String> deliveries = fetched.deliveries();
-                HttpResponses.json(context.request(), encode(fetched)).onFailure(unsent -> release(node, deliveries));
+                var unused = respond(node, events, fetched.hasEnded());
             }
+            return Future.succeededFuture();
         }
 
-        /** Returns events that have not reached the worker, which would otherwise wait for their timeout. */
-        private void release(String node, List<String> deliveries) {
-            if (!deliveries.isEmpty()) {
-                var unused = bus.send(
-                        loop,
-                        node,
-                        new WorkerCommand.Answer(
-                                group, accountOf(context), WorkerCommand.Kind.RELEASE, deliveries, "", true));
-            }
+        private Future<Void> load(String node, WorkerEvent large, Set<String> streams) {
+            List<String> delivery = List.of(large.delivery());
+            AtomicBoolean isSent = new AtomicBoolean();
+            return large.load(
+                            largeEvents,
+                            Channels.of(context.request().connection()),
+                            pool.group(),
+                            () -> !RequestAdmission.isAbandoned(context),
+                            // The lease may have expired during the wait for memory.
+                            loaded -> answer(node, WorkerCommand.Kind.EXTEND, delivery)
+                                    .compose(isValid -> isValid && isSent.compareAndSet(false, true)
+                                            ? respond(node, List.of(loaded), false)
+                                            : Future.succeededFuture()),
+                            () -> {
+                                var unused = answer(node, WorkerCommand.Kind.ACK, delivery);
+                            })
+                    .transform(result -> {
+                        if (!isSent.get()) {
+                            var unused = answer(node, WorkerCommand.Kind.RELEASE, delivery);
+                            return result.succeeded()
+                                    ? onFetched(node, new WorkerReply.Fetched(List.of(), List.of(), streams, false))
+                                    : Future.failedFuture(WorkerPoolManager.toFailure(result.cause())
+                                            .toProblem("fetch"));
+                        }
+                        return Future.succeededFuture();
+                    });
+        }
+
+        /** Releases events that do not reach the worker, which would otherwise wait for their timeout. */
+        private Future<Void> respond(String node, List<WorkerEvent> events, boolean hasEnded) {
+            List<String> deliveries = deliveriesOf(events);
+            return HttpResponses.json(context.request(), encode(events, hasEnded))
+                    .onFailure(unsent -> answer(node, WorkerCommand.Kind.RELEASE, deliveries));
+        }
+
+        /** Returns whether the pool has accepted all answers. */
+        private Future<Boolean> answer(String node, WorkerCommand.Kind kind, List<String> deliveries) {
+            return pools.request(
+                            node,
+                            new WorkerCommand.Answer(pool.group(), pool.account(), kind, deliveries, null, true),
+                            loop)
+                    .map(reply -> reply instanceof WorkerReply.Answered answered
+                            && answered.stale().isEmpty());
         }
     }
 
-    private static byte[] encode(WorkerReply.Fetched fetched) {
+    private static List<String> deliveriesOf(List<WorkerEvent> events) {
+        return events.stream().map(WorkerEvent::delivery).toList();
+    }
+
+    private static byte[] encode(WorkerEvent leased) {
+        Function<Event<byte[]>, JsonObject> converter =
+                event -> leased.putFields(new JsonObject()).mergeIn(EventJson.compact(event));
+        Event<byte[]> event = leased.event();
+        return LargeValueEncoder.accepts(event)
+                ? LargeValueEncoder.insert(
+                        LargeValueEncoder.withPlaceholder(event, converter).encode(), event.value())
+                : converter.apply(event).encode().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static byte[] encode(List<WorkerEvent> events, boolean hasEnded) {
         List<ByteBuf> parts = new ArrayList<>(List.of(ascii("{\"events\":[")));
-        for (ByteBuf event : fetched.events()) {
+        for (WorkerEvent event : events) {
             if (parts.size() > 1) {
                 parts.add(ascii(","));
             }
-            parts.add(event);
+            parts.add(Unpooled.wrappedBuffer(encode(event)));
         }
-        parts.add(ascii(fetched.hasEnded() ? "],\"ended\":true}\n" : "]}\n"));
+        parts.add(ascii(hasEnded ? "],\"ended\":true}\n" : "]}\n"));
         ByteBuf json = Unpooled.wrappedBuffer(
                         new byte[parts.stream().mapToInt(ByteBuf::readableBytes).sum()])
                 .clear();

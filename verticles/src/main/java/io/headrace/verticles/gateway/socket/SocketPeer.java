@@ -17,6 +17,9 @@ public interface SocketPeer extends MemberPeer {
     @Override
     Channel channel();
 
+    /** Lets the next frames share a system call; see {@code FlushBatcher.hold}. */
+    void holdFlushes();
+
     /** Sends a frame. The future completes when the frame no longer occupies memory. */
     Future<Void> send(SocketFrame frame);
 
@@ -28,7 +31,10 @@ public interface SocketPeer extends MemberPeer {
     @Override
     default Outgoing encode(JsonObject message, Event<byte[]> event) {
         SocketFrame frame = format().encodeEvent(message, event);
-        return new Outgoing(frame.length(), () -> send(frame));
+        return new Outgoing(frame.length(), () -> {
+            holdFlushes();
+            return send(frame);
+        });
     }
 
     /** Adjusts the number of published bytes in flight. A negative value releases bytes. */

@@ -20,7 +20,6 @@ import io.headrace.codecs.name.Names;
 import io.headrace.formats.EventJson;
 import io.headrace.formats.ExpectedPosition;
 import io.headrace.formats.ProblemException;
-import io.headrace.verticles.vertx.FlushBatcher;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -60,7 +59,6 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     private final MemoryLimiter state;
     private final SocketTransactionHandler transactions;
     private final Vertx vertx;
-    private final FlushBatcher responses;
 
     /** The writes of single events that have been admitted during the current socket read. */
     private final Deque<Runnable> collected = new ArrayDeque<>(0);
@@ -90,7 +88,6 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         this.budget = budget;
         this.state = state;
         this.vertx = context.owner();
-        this.responses = FlushBatcher.install(peer.channel());
         this.transactions = new SocketTransactionHandler(peer, context, publisher, state);
     }
 
@@ -274,7 +271,7 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         share.reserve(charged, () -> {
             starter.execute(() -> invokeSafely(operation).onComplete(done -> {
                 share.release(charged);
-                responses.hold();
+                peer.holdFlushes();
                 if (done.succeeded()) {
                     peer.respond(done.result());
                 } else {

@@ -22,6 +22,7 @@ import io.headrace.verticles.net.ClientAddressResolver;
 import io.headrace.verticles.net.LoopWorkLimiter;
 import io.headrace.verticles.quota.QuotaManager;
 import io.headrace.verticles.vertx.Channels;
+import io.headrace.verticles.vertx.FlushBatcher;
 import io.headrace.verticles.vertx.VertxInternals;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
@@ -83,9 +84,6 @@ public final class SocketSession implements SocketPeer {
     /** The operations that end a reader group's delivery. */
     private static final Set<SocketOp> ANSWERS = EnumSet.of(SocketOp.ACK, SocketOp.NACK, SocketOp.RELEASE);
 
-    /** Larger messages are not parsed once the socket has closed. */
-    private static final int MAX_ANSWER_BYTES = 4 << 10;
-
     private static final Logger LOG = LoggerFactory.getLogger(SocketSession.class);
 
     /** The lifecycle of a session. It only moves forward. */
@@ -128,6 +126,7 @@ public final class SocketSession implements SocketPeer {
 
     private final ServerWebSocket socket;
     private final Channel channel;
+    private final FlushBatcher flushes;
     private final Vertx vertx;
     private final SocketFormat format;
     private final DataOptions options;
@@ -204,6 +203,7 @@ public final class SocketSession implements SocketPeer {
     public SocketSession(ServerWebSocket socket, Channel channel, SocketEnvironment environment, Principal principal) {
         this.socket = socket;
         this.channel = channel;
+        this.flushes = FlushBatcher.install(channel);
         this.vertx = environment.vertx();
         this.format = SocketFormat.of(socket.subProtocol());
         this.options = environment.options();
@@ -282,12 +282,15 @@ public final class SocketSession implements SocketPeer {
         closed.tryComplete();
     }
 
-    /** The peer cannot know that its last acknowledgements are waiting behind other requests, because they have no response. */
+    /**
+     * The peer cannot know that its last acknowledgements are waiting behind other requests, because they have no response. No
+     * rejection may be skipped, however large, because a cumulative acknowledgement would then cover its event.
+     */
     private void applyPendingAnswers() {
         for (PendingMessage pending : List.copyOf(pendingMessages)) {
             try {
-                PeerMessage message = pending.bytes <= MAX_ANSWER_BYTES ? pending.parser.get() : null;
-                if (message != null && ANSWERS.contains(message.op())) {
+                PeerMessage message = pending.parser.get();
+                if (ANSWERS.contains(message.op())) {
                     var unused = handle(message.id(), message, pending.bytes);
                 }
             } catch (ProblemException | IllegalArgumentException e) {
@@ -625,6 +628,11 @@ public final class SocketSession implements SocketPeer {
     @Override
     public SocketFormat format() {
         return format;
+    }
+
+    @Override
+    public void holdFlushes() {
+        flushes.hold();
     }
 
     private Future<Void> writeFrame(SocketFrame frame) {

@@ -116,18 +116,13 @@ public final class SocketSubscriptionHandler {
 
     private void join(String id, Reader reader, ConsumerOptions options, long permits) {
         try {
-            PeerMembership member =
-                    memberships.join(reader, options, id, peer, this::authorize, permits, () -> members.remove(id));
+            PeerMembership member = memberships.join(
+                    reader, options, id, peer, access::checkGroupStream, permits, () -> members.remove(id));
             members.put(id, member);
             peer.respond(PeerMessage.response("joined", id).put("reader", reader.name()));
         } catch (ProblemException | IllegalArgumentException e) {
             peer.sendError(id, e);
         }
-    }
-
-    private Future<?> authorize(StreamName stream) {
-        access.checkGroupStream(stream);
-        return Future.succeededFuture();
     }
 
     void permit(String id, PeerMessage message) {
@@ -149,7 +144,7 @@ public final class SocketSubscriptionHandler {
     }
 
     void nack(String id, PeerMessage message) {
-        member(id).nack(message.delivery(), message.error());
+        member(id).nack(message.delivery(), message.rejection());
     }
 
     void release(String id, PeerMessage message) {

@@ -160,7 +160,7 @@ public final class SocketMessageTest {
             case ACK, RELEASE, EXTEND -> message.delivery();
             case NACK -> {
                 message.delivery();
-                message.error();
+                message.rejection();
             }
         }
     }

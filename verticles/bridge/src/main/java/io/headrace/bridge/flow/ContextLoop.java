@@ -1,12 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
-package io.headrace.bridge;
+package io.headrace.bridge.flow;
 
-import io.headrace.bridge.flow.FeedLoop;
 import io.vertx.core.Context;
 import java.util.concurrent.TimeUnit;
 
-/** The event loop of a bridge, using only the public API of Vert.x. */
-record BridgeLoop(Context context) implements FeedLoop {
+/** The event loop of a context, using only the public API of Vert.x. */
+public record ContextLoop(Context context) implements FeedLoop {
     @Override
     public void execute(Runnable task) {
         context.runOnContext(nothing -> task.run());

@@ -36,15 +36,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs workers against three machines, sending each request to the next one, as a round-robin proxy would. */
+/** Runs HTTP and WebSocket workers against three machines, sending each request or connection to the next one, as a round-robin proxy would. */
 @Tag("long")
-final class HttpWorkerClusterIT {
+final class WorkerClusterIT {
     private static final StreamName PRICES = StreamName.of("shop/prices");
-    private static final int WORKERS = 8;
+    private static final int HTTP_WORKERS = 5;
+    private static final int SOCKET_WORKERS = 3;
     private static final int PRODUCTS = 40;
     private static final int VERSIONS = 4;
 
@@ -60,7 +62,7 @@ final class HttpWorkerClusterIT {
     private volatile String lastDelivery = "";
 
     @Test
-    void keepsTableCorrectThroughScalingAndFailover(@TempDir Path temporary) throws Exception {
+    void keepsTableCorrectThroughScalingRestartAndFailover(@TempDir Path temporary) throws Exception {
         Vertx vertx = Vertx.vertx();
         try (ProcessCluster cluster = ProcessCluster.start(ClusterSpec.defaults(), temporary, temporary)) {
             List<ReadyLine> nodes =
@@ -79,10 +81,17 @@ final class HttpWorkerClusterIT {
                 List<RequestOptions> groupUrls = gateways.stream()
                         .map(gateway -> new RequestOptions().setAbsoluteURI(gateway + "/v1/scopes/shop/readergroups/g"))
                         .toList();
-                HttpClientAgent http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(WORKERS));
-                try (HttpWorkers workers = new HttpWorkers(http, groupUrls, WORKERS, this::process)) {
+                HttpClientAgent http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(HTTP_WORKERS));
+                List<SocketWorker> sockets = IntStream.range(0, SOCKET_WORKERS)
+                        .mapToObj(first -> new SocketWorker(vertx, gateways, first, "shop/g", this::process))
+                        .toList();
+                try (HttpWorkers workers = new HttpWorkers(http, groupUrls, HTTP_WORKERS, this::process)) {
                     scaleAndFailOver(cluster, client, workers);
+                } finally {
+                    sockets.forEach(SocketWorker::close);
                 }
+                assertThat(sockets)
+                        .allSatisfy(socket -> assertThat(socket.errors).isEmpty());
             }
         } finally {
             vertx.close().await();
@@ -103,6 +112,18 @@ final class HttpWorkerClusterIT {
         writeAndAwait(client, workers);
         assertThat(table.upserts).hasValue(VERSIONS * (expected.size() - 1));
 
+        int stopped = indexOfPoolNode();
+        cluster.nodes().get(stopped).terminate();
+        cluster.nodes().get(stopped).awaitExit();
+        writeAndAwait(client, workers);
+        assertThat(table.upserts).as("upserts after a clean stop").hasValue(VERSIONS * (expected.size() - 1));
+        cluster.restart(stopped);
+        eventually("the pool returns", () -> {
+            writeAndAwait(client, workers);
+            return indexOfPoolNode() == stopped && group.readers().blockingGet().size() == 1;
+        });
+        assertThat(table.upserts).as("upserts after a move").hasValue(VERSIONS * (expected.size() - 1));
+
         String member = group.readers().blockingGet().iterator().next();
         cluster.nodes().get(indexOfPoolNode()).kill();
         writeAndAwait(client, workers);
@@ -116,7 +137,7 @@ final class HttpWorkerClusterIT {
 
     private CompletableFuture<Void> process(JsonObject event) {
         lastDelivery = event.getString("delivery");
-        if (deliveries.incrementAndGet() == WORKERS) {
+        if (deliveries.incrementAndGet() == HTTP_WORKERS + SOCKET_WORKERS) {
             allBusy.complete(null);
         }
         return allBusy.thenCompose(released -> table.upsert(event.getString("key"), event.getString("text")));
