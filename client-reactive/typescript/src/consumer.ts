@@ -1,5 +1,6 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
+import { AnswerSender } from './answers.js'
 import type { Channel, Connection } from './connection.js'
 import { type Delivery, isAnswered, isStaleAnswer, toDelivery } from './delivery.js'
 import { HeadraceError, requireRange } from './errors.js'
@@ -46,6 +47,7 @@ export class Consumer {
   #state: 'running' | 'paused' | 'closing' | 'closed' = 'running'
   #id?: string
   #lease?: Lease
+  #answers?: AnswerSender
   #calls = 0
   #hasJoined = false
   #permits = 0
@@ -59,6 +61,7 @@ export class Consumer {
       }
       this.#id = id
       this.#lease = new Lease(this.connection, id, this.#options.sessionTimeout)
+      this.#answers = new AnswerSender(id, answer => id === this.#id && this.connection.send(answer))
       this.#permits = 0
       this.connection.send({ ...this.#options, op: 'join', id, group: this.group, permits: 0 })
     },
@@ -86,7 +89,7 @@ export class Consumer {
     connection.attach(this.#channel)
   }
 
-  /** Starts no further calls until `resume`. The consumer keeps its segments. */
+  /** Starts no further calls until `resume`. The consumer stays in its group. */
   pause(): void {
     if (this.#state === 'running') {
       this.#state = 'paused'
@@ -121,9 +124,11 @@ export class Consumer {
       this.#hasJoined = true
     } else if (message.op === 'event') {
       this.#permits--
+      const answers = this.#answers!
+      answers.expect(message.delivery)
       this.#waiting.set(
         message.delivery,
-        toDelivery(message, answer => answer.id === this.#id && this.connection.send(answer))
+        toDelivery(message, answer => answers.answer(answer))
       )
     } else if (message.op === 'pong') {
       this.#lease?.onPong()
@@ -233,6 +238,7 @@ export class Consumer {
   #leave(): void {
     this.#state = 'closed'
     clearTimeout(this.#drainTimer)
+    this.#answers?.flush()
     if (this.#id) {
       this.connection.send({ op: 'unsubscribe', id: this.#id })
     }

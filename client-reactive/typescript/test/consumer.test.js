@@ -32,6 +32,23 @@ test('close finishes the calls in progress and starts no others', async t => {
   assert.equal(timers.size, 0)
 })
 
+test('coinciding acknowledgements share a message, but never cover an unfinished call', async t => {
+  const { calls, socket } = await consuming(t)
+  for (const key of 'abcde') {
+    socket.reply('event', { delivery: key, key })
+  }
+  calls.filter(call => call.delivery.key !== 'c').forEach(call => call.resolve())
+  await settle()
+  assert.deepEqual(
+    socket.sent.filter(message => message.op === 'ack').map(({ delivery, cumulative }) => [delivery, cumulative]),
+    [
+      ['b', true],
+      ['d', undefined],
+      ['e', undefined]
+    ]
+  )
+})
+
 test('client stays usable until its consumers have drained', async t => {
   const { calls, client, socket } = await consuming(t)
   socket.reply('event', { delivery: 'a' })
