@@ -9,7 +9,7 @@ import { SEARCH_STOPPED } from './finder.jsx'
 import { GettingStarted } from './overview.jsx'
 import { Commands, Field, Form, Link, Collapsible, Title, useInViewport, Loader } from './components.jsx'
 import { SettingsFields, asOptions, settingsOf } from './policy.jsx'
-import { get, getQueued, post, remove, scopePath, streamPath } from './server.js'
+import { get, getQueued, post, put, remove, scopePath, streamPath } from './server.js'
 import { bytes, perSecond, plural } from './units.js'
 
 const INITIAL_LIMIT = 100
@@ -171,8 +171,14 @@ function Scopes() {
       </Loader>
       <Form
         button="Create scope"
-        action={async ({ newScope }) => {
+        action={async ({ newScope, combinedStream, combinedSegments }) => {
           await post('/v1/scopes', { scopeName: newScope })
+          if (combinedStream) {
+            await put(`${scopePath(newScope)}/settings`, {
+              createOnAppend: { scalingPolicy: { type: 'FIXED_NUM_SEGMENTS', minSegments: 1 } },
+              combinedStream: { name: combinedStream, segments: Number(combinedSegments) }
+            })
+          }
           go(['streams', newScope])
         }}
       >
@@ -182,6 +188,22 @@ function Scopes() {
           required
           pattern="[A-Za-z0-9.\-]+"
           title="Letters, digits, dots and hyphens"
+        />
+        <Field
+          label="Combined stream"
+          name="combinedStream"
+          pattern="[A-Za-z0-9.\-]+"
+          title="Letters, digits, dots and hyphens"
+          hint="Optional. Appends then create the scope's streams, and this one receives a copy of all their events."
+        />
+        <Field
+          label="Its segments"
+          name="combinedSegments"
+          type="number"
+          min="1"
+          max="1024"
+          defaultValue="1"
+          required
         />
       </Form>
     </>

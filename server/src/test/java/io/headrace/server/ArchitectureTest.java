@@ -346,7 +346,7 @@ final class ArchitectureTest {
     private static final Set<String> SHARED_NAMES = Stream.of(
                     // Client API values and their persisted counterparts.
                     "ReaderGroupConfiguration RetentionPolicy ScalingPolicy SegmentRange StreamConfiguration StreamCut StreamName",
-                    "ScopeConfiguration TableConfiguration TableEntry TableKey Watermark",
+                    "CombinedStream ScopeConfiguration TableConfiguration TableEntry TableKey Watermark",
                     // Wire replies and partition replies.
                     "SegmentReply TableReply",
                     // Also needed by the client and long-term storage, which do not depend on the engine.

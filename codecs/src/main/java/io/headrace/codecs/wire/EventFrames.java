@@ -2,6 +2,7 @@
 package io.headrace.codecs.wire;
 
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,12 @@ public final class EventFrames {
         if (trailer.length > 0) {
             out.writeBytes(trailer);
         }
+    }
+
+    /** Like {@link #write(ByteBuf, byte[], byte[])}. Does not change the position of {@code value}. */
+    public static void write(ByteBuf out, ByteBuffer value, byte[] trailer) {
+        out.writeInt(TYPE).writeInt(value.remaining() + trailer.length);
+        out.writeBytes(value.duplicate()).writeBytes(trailer);
     }
 
     /**

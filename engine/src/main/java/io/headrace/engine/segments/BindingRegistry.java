@@ -148,8 +148,22 @@ public final class BindingRegistry {
 
     /** Releases the memory accounted for a binding. Must be called after the binding is removed. */
     private void releaseMemory(SegmentBindings bindings) {
+        if (bindings.copyTarget != null && bindings.writers.isEmpty()) {
+            bindings.copyTarget.unpin();
+            bindings.copyTarget = null;
+        }
         bytes -= BINDING_BYTES + (bindings.isInUse() ? 0 : SegmentCache.SEGMENT_BYTES);
         share.setUsed(bytes);
+    }
+
+    /** Makes the later appends of a bound writer fail, because their acknowledgement would cover a rejected one. */
+    void unbind(Segment segment, UUID writerId) {
+        SegmentBindings bindings = SegmentBindings.of(segment);
+        Writer writer = bindings.writers.remove(writerId);
+        if (writer != null) {
+            releaseMemory(bindings);
+            writer.connection.writers.remove(writer);
+        }
     }
 
     boolean isBound(Segment segment, UUID writerId, long connectionId) {

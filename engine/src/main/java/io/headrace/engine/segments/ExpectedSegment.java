@@ -4,7 +4,7 @@ package io.headrace.engine.segments;
 /**
  * The expected state of a segment according to stream metadata.
  *
- * @param creation the {@code Create}, {@code CreateMirrored} or {@code CreateTable} command that creates the segment
+ * @param creation the command that creates the segment
  * @param startOffset the stream's truncation offset in this segment, or 0 if none
  * @param minLength the highest offset referenced by the metadata; always an event boundary
  */

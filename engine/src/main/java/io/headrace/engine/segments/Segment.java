@@ -54,6 +54,13 @@ public final class Segment {
     @Nullable
     UUID mirror;
 
+    /** The segment of the scope's combined stream that receives a copy of each event, or null. It has the same slot. */
+    @Nullable
+    String copyTarget;
+
+    /** Whether the segment belongs to a combined stream, and therefore accepts only copies. */
+    boolean isCombined;
+
     final SegmentAttributes attributes = new SegmentAttributes(this);
 
     final TimeIndex times = new TimeIndex();

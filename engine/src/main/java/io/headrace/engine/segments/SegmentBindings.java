@@ -25,6 +25,10 @@ final class SegmentBindings {
     @Nullable
     Connection owner;
 
+    /** The {@link Segment#copyTarget}, which is pinned while a writer is bound. */
+    @Nullable
+    Segment copyTarget;
+
     /** Has seen every append, if the segment is transient and was created by this owner. */
     @Nullable
     EventScanner stagedEvents;

@@ -9,6 +9,7 @@ import io.headrace.engine.tables.TableWatchRequest;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of a {@code segments} partition. Unless documented otherwise, semantics, errors and retry behavior
@@ -39,6 +40,18 @@ public sealed interface SegmentCommand {
 
     /** Creates a segment that accepts only the mirror's writers until {@link Release}. */
     record CreateMirrored(Create create, UUID mirror) implements SegmentCommand {
+        @Override
+        public String segment() {
+            return create.segment();
+        }
+    }
+
+    /**
+     * Creates a segment in a scope with a combined stream.
+     *
+     * @param copyTarget the segment in the same slot that receives a copy of each event, or null to create such a segment
+     */
+    record CreateCombined(Create create, @Nullable String copyTarget) implements SegmentCommand {
         @Override
         public String segment() {
             return create.segment();

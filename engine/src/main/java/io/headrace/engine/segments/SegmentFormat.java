@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * row        u8 version | var page row count, see {@link PieceRows} | if any: var first piece number
  *            var length and UTF-8 bytes of the name
- *            u8 flags (bit 0 sealed, bit 1 transient, bit 2 table, bit 3 attributes in rows, bit 4 mirrored)
+ *            u8 flags (bit 0 sealed, bit 1 transient, bit 2 table, bit 3 attributes in rows, bit 4 mirrored,
+ *            bit 5 copied to a combined stream, bit 6 part of a combined stream)
  *            i8 scale type | sig target rate | var rollover bytes | sig created | sig last modified - created
  *            var start offset | var length - start offset | var event count
  *            var attribute count, 0 if in rows | per attribute, in ascending ID order: i64, i64 ID | sig value
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *            (with pages: only the pieces after the last page row, and their count, without an offset)
  *            if a table: var key length | var table length | var entry count
  *            if mirrored: i64, i64 mirror ID
+ *            if copied: var length and UTF-8 bytes of the target's name
  *            {@link TimeIndex}
  * </pre>
  */
@@ -43,6 +45,8 @@ final class SegmentFormat {
     private static final int TABLE = 0b0100;
     private static final int ATTRIBUTE_ROWS = 0b1000;
     private static final int MIRRORED = 0b1_0000;
+    private static final int COPIED = 0b10_0000;
+    private static final int COMBINED = 0b100_0000;
     private static final int IN_LOG = 0;
     private static final int IN_CHUNK = 1;
 
@@ -117,7 +121,9 @@ final class SegmentFormat {
                 | (segment.isTransient ? TRANSIENT : 0)
                 | (table == null ? 0 : TABLE)
                 | (segment.attributes.usesRows() ? ATTRIBUTE_ROWS : 0)
-                | (segment.mirror == null ? 0 : MIRRORED));
+                | (segment.mirror == null ? 0 : MIRRORED)
+                | (segment.copyTarget == null ? 0 : COPIED)
+                | (segment.isCombined ? COMBINED : 0));
         out.writeByte(segment.scaleType);
         Varint.writeSigned(out, segment.targetRate);
         Varint.write(out, segment.rolloverBytes);
@@ -144,6 +150,9 @@ final class SegmentFormat {
         UUID mirror = segment.mirror;
         if (mirror != null) {
             out.writeLong(mirror.getMostSignificantBits()).writeLong(mirror.getLeastSignificantBits());
+        }
+        if (segment.copyTarget != null) {
+            writeText(segment.copyTarget, out);
         }
     }
 
@@ -221,6 +230,8 @@ final class SegmentFormat {
         if ((flags & MIRRORED) != 0) {
             segment.mirror = new UUID(in.readLong(), in.readLong());
         }
+        segment.copyTarget = (flags & COPIED) == 0 ? null : readText(in);
+        segment.isCombined = (flags & COMBINED) != 0;
         return segment;
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.wire.EventFrames;
 import io.headrace.codecs.wire.EventScanner;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
@@ -194,6 +195,11 @@ final class SegmentMergeHandler {
         if (target.table != null || source.table != null) {
             return new SegmentReply.BadArgument(
                     "segment " + (target.table == null ? source : target).name + " is a table and cannot be merged");
+        }
+        if (target.copyTarget != null || target.isCombined || source.copyTarget != null || source.isCombined) {
+            return new SegmentReply.WriteRejected(
+                    "its scope has a combined stream, so an event or batch must be at most "
+                            + (EventFrames.MAX_EVENT >> 20) + " MiB; split it");
         }
         if (source.startOffset > 0) {
             return new SegmentReply.BadArgument(

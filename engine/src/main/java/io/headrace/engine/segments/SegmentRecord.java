@@ -22,6 +22,7 @@ sealed interface SegmentRecord
                 SegmentRecord.SetAttribute,
                 SegmentRecord.SetPolicy,
                 SegmentRecord.SetMirror,
+                SegmentRecord.SetCombination,
                 SegmentRecord.Skip,
                 SegmentRecord.CallerProgress,
                 TierRecord {
@@ -83,6 +84,10 @@ sealed interface SegmentRecord
     /** Restricts writes to a mirror, or lifts the restriction if {@code mirror} is null. */
     @TypeId(11)
     record SetMirror(long segment, @Nullable UUID mirror) implements SegmentRecord {}
+
+    /** See {@link SegmentCommand.CreateCombined}. */
+    @TypeId(13)
+    record SetCombination(long segment, @Nullable String copyTarget) implements SegmentRecord {}
 
     /** Drops all data and advances both the start offset and the length to an offset beyond the previous end. */
     @TypeId(12)

@@ -24,8 +24,13 @@ public sealed interface SegmentReply {
      * Acknowledges a writer setup.
      *
      * @param lastEventNumber the writer's last event number in this segment, or {@link SegmentCommand#NO_VALUE}
+     * @param isCopied whether a combined stream receives a copy of each event
      */
-    record AppendReady(long lastEventNumber) implements SegmentReply {}
+    record AppendReady(long lastEventNumber, boolean isCopied) implements SegmentReply {
+        public AppendReady(long lastEventNumber) {
+            this(lastEventNumber, false);
+        }
+    }
 
     /**
      * Acknowledges that an append is durable.
@@ -189,6 +194,13 @@ public sealed interface SegmentReply {
 
     /** The segment is mirrored and the command did not come from its mirror. Retry after the segment is released. */
     record Mirrored(String segment) implements Rejection {}
+
+    /**
+     * The segment never accepts this write, so the client must not repeat it. The writer's later appends fail too.
+     *
+     * @param problem includes the remedy
+     */
+    record WriteRejected(String problem) implements Rejection {}
 
     /**
      * The command is invalid.

@@ -88,7 +88,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         this.tiering = new TieringManager(state, tier, allocator, this::executeOrDefer);
         this.reads = new SegmentReadHandler(allocator, connections, state, tiering.fetcher());
         this.merges = new SegmentMergeHandler(state, connections, reads, loads, tiering);
-        this.appends = new SegmentAppendHandler(connections, loads, reads, tiering);
+        this.appends = new SegmentAppendHandler(state, connections, loads, reads, tiering);
         this.watches = new TableWatchHandler(tableChanges, memory.pinnedBudget().newShare(memory.pinnedBytes()));
         this.tables = new TableSegmentHandler(state, watches);
         this.attributes = new AttributeCleaner(state);
@@ -100,7 +100,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     public void execute(
             SegmentCommand command, ReplyTo<? super SegmentReply> replyTo, Turn<SegmentCommand, SegmentReply> turn) {
         state.trim(EVICTION_CHECKS_PER_COMMAND, turn.committedFrame());
-        if (!mirrored.rejectIfMirrored(command, replyTo, turn)) {
+        if (!mirrored.rejectIfMirrored(command, replyTo, turn) && !appends.rejectIfCombined(command, replyTo, turn)) {
             commands.execute(command, replyTo, turn);
         }
     }
@@ -125,6 +125,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.put(
                 SegmentCommand.CreateMirrored.class,
                 (create, replyTo, turn) -> create(record(create.create(), turn), create.mirror(), replyTo, turn));
+        commands.put(SegmentCommand.CreateCombined.class, this::createCombined);
         commands.put(SegmentCommand.CreateTransient.class, this::createTransient);
         commands.put(SegmentCommand.CreateTable.class, tables::create);
         commands.put(SegmentCommand.ListTables.class, tables::list);
@@ -347,6 +348,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     /** A mirrored stream has its source's segment numbers, even if a deleted stream of the same name has used them. */
     private static boolean mayReuseName(SegmentCommand command) {
         return command instanceof SegmentCommand.CreateMirrored
+                || command instanceof SegmentCommand.CreateCombined
                 || (command instanceof SegmentCommand.Create && !SegmentName.isTransactionSegment(command.segment()));
     }
 
@@ -382,6 +384,18 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         create(record(command, turn), null, replyTo, turn);
+    }
+
+    private void createCombined(
+            SegmentCommand.CreateCombined command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        SegmentRecord.Create record = record(command.create(), turn);
+        if (checkNameAvailable(record.name(), state, replyTo, turn)) {
+            record.logTo(turn);
+            new SegmentRecord.SetCombination(record.segment(), command.copyTarget()).logTo(turn);
+            turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+        }
     }
 
     private SegmentRecord.Create record(SegmentCommand.Create command, Turn<SegmentCommand, SegmentReply> turn) {

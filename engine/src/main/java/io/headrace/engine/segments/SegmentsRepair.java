@@ -367,6 +367,8 @@ public final class SegmentsRepair {
                     id, nowMillis, table.keyLength(), table.rolloverBytes(), table.segment()));
         } else if (command instanceof SegmentCommand.CreateMirrored mirrored) {
             create(mirrored.create()).mirror = mirrored.mirror();
+        } else if (command instanceof SegmentCommand.CreateCombined combined) {
+            state.repair(new SegmentRecord.SetCombination(create(combined.create()).id, combined.copyTarget()));
         } else {
             SegmentCommand.Create create = (SegmentCommand.Create) command;
             state.repair(new SegmentRecord.Create(

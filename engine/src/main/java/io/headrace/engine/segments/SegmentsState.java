@@ -355,6 +355,11 @@ public final class SegmentsState {
             segment.targetRate = set.targetRate();
         });
         add(SegmentRecord.SetMirror.class, (set, frame) -> getForUpdate(set.segment(), frame).mirror = set.mirror());
+        add(SegmentRecord.SetCombination.class, (set, frame) -> {
+            Segment segment = getForUpdate(set.segment(), frame);
+            segment.copyTarget = set.copyTarget();
+            segment.isCombined = set.copyTarget() == null;
+        });
         add(SegmentRecord.Skip.class, this::skip);
         add(
                 SegmentRecord.CallerProgress.class,

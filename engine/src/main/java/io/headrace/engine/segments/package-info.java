@@ -37,6 +37,9 @@
  * start offset of a mirrored segment can move beyond its previous end. Table updates have no writer, so a mirror marks
  * its own with a fencing token ({@code MirrorTableClaim}).
  *
+ * <p><b>Combined streams.</b> A segment can name another in its slot, which receives a copy of each of its events in the same batch
+ * ({@code SegmentAppendHandler}). Merges would bypass the copy, so both reject them.
+ *
  * <p><b>Timestamps.</b> {@code TimeIndex} records when a segment's data was appended. For all clients, seeking by time
  * uses this append time. The times noted by writers are event times and are used only for watermarks.
  *

@@ -63,8 +63,11 @@ final class ReaderGroupLifecycle implements Workflow {
             }
             ReaderGroupConfiguration configuration = command.configuration().with(id, 0);
             GroupRow row = new GroupRow(command.scope(), command.group(), GroupState.CREATING, configuration);
-            if (!isValid(configuration) || !StreamsContext.fits(row)) {
+            if (!isValid(configuration)) {
                 c.reply(replyTo, new ReaderGroupCreated(CreateReaderGroupStatus.FAILURE, null));
+                return;
+            }
+            if (!checkSize(row, replyTo, c)) {
                 return;
             }
             if (!c.quota().allowsCreation(command.scope())) {
@@ -121,6 +124,20 @@ final class ReaderGroupLifecycle implements Workflow {
             c.enqueue(subject, command, replyTo);
             c.begin(subject, new UpdateGroup(requested));
         }
+    }
+
+    /** Returns whether a group's row can be logged. If not, sends the rejection. */
+    private static boolean checkSize(GroupRow row, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        boolean fits = StreamsContext.fits(row);
+        if (!fits) {
+            c.fail(
+                    replyTo,
+                    Code.INVALID_ARGUMENT,
+                    "the streams and cuts of reader group " + row.scope() + "/" + row.group() + " exceed "
+                            + (StreamsContext.MAX_ROW_BYTES >> 10)
+                            + " KiB; to follow many streams, give their scope a combined stream and read that");
+        }
+        return fits;
     }
 
     private static boolean isValid(ReaderGroupConfiguration configuration) {
@@ -197,8 +214,11 @@ final class ReaderGroupLifecycle implements Workflow {
             return;
         }
         GroupRow updated = with(group, GroupState.ACTIVE, next);
-        if (!isValid(next) || !StreamsContext.fits(updated)) {
+        if (!isValid(next)) {
             c.reply(replyTo, rejected(UpdateReaderGroupStatus.FAILURE));
+            return;
+        }
+        if (!checkSize(updated, replyTo, c)) {
             return;
         }
         if (!c.quota().allows(updated, group)) {

@@ -4,6 +4,7 @@ package io.headrace.engine.streams;
 import io.headrace.engine.calls.CallStamp.Progress;
 import io.headrace.engine.codec.Since;
 import io.headrace.engine.codec.TypeId;
+import io.headrace.engine.streams.api.CombinedStream;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.ScalingVerdict;
@@ -375,6 +376,20 @@ sealed interface Row {
 
     @TypeId(30)
     record ScopeConfigurationRow(String scope, ScopeConfiguration configuration) implements Row, InScope {}
+
+    /**
+     * A scope's combined stream; see {@link CombinedStreamManager}. It is removed when the stream is sealed.
+     *
+     * @param firstNumber the number of the stream's first segment
+     * @param isCreated whether its segments exist, so that other streams may be created
+     */
+    @TypeId(33)
+    record CombinedStreamRow(String scope, CombinedStream stream, int firstNumber, boolean isCreated)
+            implements Row, InScope {
+        StreamName name() {
+            return new StreamName(scope, stream.name());
+        }
+    }
 
     /**
      * Subjects a stream to {@link EmptyStreamExpiry}.

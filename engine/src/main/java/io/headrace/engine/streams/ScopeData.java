@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ScopeData {
     ScopeRow row;
     Row.@Nullable ScopeConfigurationRow configurationRow;
+    Row.@Nullable CombinedStreamRow combined;
 
     /** The number of streams, including internal ones. */
     long allStreams;

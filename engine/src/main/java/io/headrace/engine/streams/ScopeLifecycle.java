@@ -6,6 +6,7 @@ import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.streams.Row.ScopeRow;
 import io.headrace.engine.streams.WaiterRegistry.Event;
 import io.headrace.engine.streams.Work.Subject;
+import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Creates, configures, lists and deletes scopes, including recursive deletion. */
 final class ScopeLifecycle implements Workflow {
@@ -133,22 +135,34 @@ final class ScopeLifecycle implements Workflow {
     }
 
     void configure(StreamCommand.ConfigureScope command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
-        ScopeData scope = c.state().scope(command.scope());
-        Row row = new Row.ScopeConfigurationRow(command.scope(), command.configuration());
-        String prefix = "cannot configure scope " + command.scope() + ": ";
-        String problem = command.scope().equals(Names.SYSTEM_SCOPE)
-                ? "it is reserved for the server"
-                : command.configuration().findProblem();
-        if (scope == null || scope.row.removing()) {
-            c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
-        } else if (problem != null) {
-            c.fail(replyTo, Code.INVALID_ARGUMENT, prefix + problem);
-        } else if (!c.quota().allows(row, scope.configurationRow)) {
-            c.failQuotaExceeded(replyTo);
-        } else {
-            c.put(row);
+        ScopeData scope = checkSettings(command.scope(), command.configuration(), replyTo, c);
+        if (scope != null && scope.combined != null) {
+            c.fail(
+                    replyTo,
+                    Code.FAILED_PRECONDITION,
+                    "cannot configure scope " + command.scope() + ": "
+                            + CombinedStreamManager.mustKeep(scope.combined));
+        } else if (scope != null) {
+            c.put(new Row.ScopeConfigurationRow(command.scope(), command.configuration()));
             c.reply(replyTo, StreamReply.Accepted.INSTANCE);
         }
+    }
+
+    /** Returns a scope that can take the given settings. Otherwise sends the rejection, and returns null. */
+    static @Nullable ScopeData checkSettings(
+            String name, ScopeConfiguration settings, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
+        ScopeData scope = c.state().scope(name);
+        String problem = name.equals(Names.SYSTEM_SCOPE) ? "it is reserved for the server" : settings.findProblem();
+        if (scope == null || scope.row.removing()) {
+            c.fail(replyTo, Code.NOT_FOUND, "scope " + name + " does not exist");
+        } else if (problem != null) {
+            c.fail(replyTo, Code.INVALID_ARGUMENT, "cannot configure scope " + name + ": " + problem);
+        } else if (!c.quota().allows(new Row.ScopeConfigurationRow(name, settings), scope.configurationRow)) {
+            c.failQuotaExceeded(replyTo);
+        } else {
+            return scope;
+        }
+        return null;
     }
 
     void describe(StreamCommand.DescribeScope command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
@@ -156,7 +170,12 @@ final class ScopeLifecycle implements Workflow {
         if (scope == null) {
             c.fail(replyTo, Code.NOT_FOUND, "scope " + command.scope() + " does not exist");
         } else {
-            c.reply(replyTo, new StreamReply.ScopeDescription(scope.configuration(), scope.userStreams));
+            c.reply(
+                    replyTo,
+                    new StreamReply.ScopeDescription(
+                            scope.configuration(),
+                            scope.userStreams,
+                            scope.combined == null ? null : scope.combined.stream()));
         }
     }
 

@@ -26,6 +26,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,14 @@ public final class SegmentInventory {
         return aborted;
     }
 
+    /** Returns the combined streams. */
+    public List<StreamName> combinedStreams() {
+        return state.scopes.values().stream()
+                .flatMap(scope -> Stream.ofNullable(scope.combined))
+                .map(Row.CombinedStreamRow::name)
+                .toList();
+    }
+
     /** Returns the name of each reader group's state segment, by {@code scope/group}. */
     public Map<String, String> readerGroups() {
         Map<String, String> segments = new TreeMap<>();
@@ -192,7 +201,9 @@ public final class SegmentInventory {
                 sealing = Sealing.EITHER;
             }
             visitor.accept(new ExpectedSegment(
-                    WorkflowCalls.create(stream, id, stream.configuration).command(),
+                    CombinedStreamManager.adapt(
+                                    WorkflowCalls.create(stream, id, stream.configuration), stream.name(), state)
+                            .command(),
                     sealing,
                     head.getOrDefault(id, 0L),
                     lengths.getOrDefault(id, 0L)));

@@ -96,6 +96,11 @@ final class StreamCreation implements Workflow {
             }
         } else if (configuration == null || !name.isUserStream()) {
             c.reply(replyTo, StreamQueryHandler.unavailable(command, null));
+        } else if (scope != null && scope.combined != null && !scope.combined.isCreated()) {
+            c.fail(
+                    replyTo,
+                    StreamReply.Code.INTERNAL,
+                    "the combined stream of scope " + name.scope() + " is being created; retry");
         } else {
             create(new StreamCommand.CreateStream(name, configuration), replyTo, c);
             if (settings.deleteEmptyMillis() > 0 && c.state().stream(name) != null) {
@@ -167,15 +172,15 @@ final class StreamCreation implements Workflow {
     }
 
     /** Starts the creation. Returns false if the configuration is invalid or the name has no segment numbers left. */
-    private static boolean begin(StreamName name, StreamConfiguration configuration, StreamsContext c) {
-        int first = c.state().firstNumber(name);
+    static boolean begin(StreamName name, StreamConfiguration configuration, StreamsContext c) {
+        long first = CombinedStreamManager.firstNumber(name, c.state());
         int count = configuration.scaling().minSegments();
-        if (!configuration.isValid() || (long) first + count > Integer.MAX_VALUE) {
+        if (!configuration.isValid() || first + count > Integer.MAX_VALUE) {
             return false;
         }
         List<SegmentRange> segments = new ArrayList<>(count);
         for (SegmentRange range : Transition.equalRanges(count)) {
-            long id = SegmentName.id(0, first + segments.size());
+            long id = SegmentName.id(0, (int) first + segments.size());
             segments.add(new SegmentRange(id, range.low(), range.high()));
         }
         c.put(new StreamRow(name, StreamState.CREATING, c.now(), 0, 1));
@@ -195,7 +200,11 @@ final class StreamCreation implements Workflow {
         if (stream == null) {
             return List.of();
         }
-        List<Call> calls = WorkflowCalls.createAll(stream, stream.current().segments(), stream.configuration);
+        List<Call> calls = new ArrayList<>();
+        stream.current()
+                .segments()
+                .forEach(segment -> calls.add(CombinedStreamManager.adapt(
+                        WorkflowCalls.create(stream, segment.id(), stream.configuration), name, c.state())));
         if (!name.isMark() && stream.isLocallyManaged() && !stream.hasDeferredMark) {
             calls.add(WorkflowCalls.to(new EnsureStream(name.mark(), MARK_CONFIGURATION)));
         }
@@ -207,7 +216,7 @@ final class StreamCreation implements Workflow {
         StreamData stream = c.state().stream(((Subject.OfStream) subject).stream());
         if (stream != null) {
             c.put(stream.row.with(StreamState.ACTIVE));
-
+            CombinedStreamManager.onCreated(stream.name(), c);
             c.end(subject);
             c.notifyWaiters(subject, Event.CREATED, CreateStreamStatus.SUCCESS);
         }

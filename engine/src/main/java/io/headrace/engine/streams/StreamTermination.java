@@ -42,7 +42,7 @@ final class StreamTermination implements Workflow {
         } else if (stream.preparedTransactions() > 0
                 && !PreparedTransactionManager.isScopeBeingDeleted(stream.name(), c)) {
             c.fail(replyTo, Code.INVALID_ARGUMENT, PreparedTransactionManager.sealError(stream));
-        } else {
+        } else if (CombinedStreamManager.allowSeal(stream.name(), replyTo, c)) {
             c.put(stream.row.with(StreamState.SEALING));
             c.park(subject, Event.SEALED, replyTo);
             c.release(subject);

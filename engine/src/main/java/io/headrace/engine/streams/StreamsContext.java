@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 /** Gives handlers access to the state during one turn, and provides the operations that modify it or produce output. */
 final class StreamsContext {
     /** Maximum size of a row created by a command. Leaves a safety margin below the maximum record size. */
-    private static final int MAX_ROW_BYTES = 768 << 10;
+    static final int MAX_ROW_BYTES = 768 << 10;
 
     private final Turn<StreamCommand, StreamReply> turn;
     private final StreamsState state;

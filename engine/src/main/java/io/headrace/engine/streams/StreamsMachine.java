@@ -150,7 +150,9 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
             state.cache.load(stream);
         }
         // Workflow calls are wrapped in an internal command and bypass these checks.
-        if (!mirroring.rejectIfMirrored(command, replyTo, c) && !creation.awaitMark(command, replyTo, c)) {
+        if (!mirroring.rejectIfMirrored(command, replyTo, c)
+                && !CombinedStreamManager.rejectIfCombined(command, replyTo, c)
+                && !creation.awaitMark(command, replyTo, c)) {
             commands.execute(command, replyTo, c);
         }
         runReady(c);
@@ -203,6 +205,7 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.DeleteScopeRecursive.class, scopes::deleteRecursive);
         commands.put(StreamCommand.CheckScopeExists.class, scopes::exists);
         commands.put(StreamCommand.ConfigureScope.class, scopes::configure);
+        commands.put(StreamCommand.ConfigureCombinedScope.class, CombinedStreamManager::configure);
         commands.put(StreamCommand.DescribeScope.class, scopes::describe);
         commands.put(StreamCommand.ListScopes.class, scopes::list);
         commands.put(StreamCommand.ListStreams.class, scopes::listStreams);

@@ -152,6 +152,7 @@ final class StreamsState {
             usage.subtract(scope.configurationRow);
             scope.configurationRow = r;
         });
+        register(Row.CombinedStreamRow.class, r -> setCombined(r.scope(), r), r -> setCombined(r.scope(), null));
         register(WorkRow.class, r -> setWork(r.subject(), r.work()), r -> setWork(r.subject(), null));
         register(CompletedRow.class, completed::put, completed::remove);
         register(CounterRow.class, r -> nextTransaction = r.next());
@@ -267,6 +268,12 @@ final class StreamsState {
         }
     }
 
+    private void setCombined(String name, Row.@Nullable CombinedStreamRow row) {
+        ScopeData scope = requireScope(name);
+        usage.subtract(scope.combined);
+        scope.combined = row;
+    }
+
     private void putSubscriber(SubscriberRow row) {
         usage.subtract(
                 subscribers.computeIfAbsent(row.name(), name -> new TreeMap<>()).put(row.subscriber(), row));
@@ -324,6 +331,9 @@ final class StreamsState {
         scope.tableWork.forEach((t, w) -> acceptWork(new Subject.OfTable(name, t), w, consumer));
         if (scope.configurationRow != null) {
             consumer.accept(scope.configurationRow);
+        }
+        if (scope.combined != null) {
+            consumer.accept(scope.combined);
         }
     }
 

@@ -33,6 +33,7 @@ final class TerminalReplies {
     private static final Map<Class<? extends SegmentCommand>, Set<Class<?>>> BY_SEGMENT_COMMAND = Map.ofEntries(
             entry(SegmentCommand.Create.class, CREATED),
             entry(SegmentCommand.CreateMirrored.class, CREATED),
+            entry(SegmentCommand.CreateCombined.class, CREATED),
             entry(SegmentCommand.CreateTable.class, CREATED),
             entry(SegmentCommand.MergeBatch.class, Set.of(SegmentReply.Merged.class)),
             entry(SegmentCommand.SealAtLength.class, orNoSuchSegment(SegmentReply.Info.class)),

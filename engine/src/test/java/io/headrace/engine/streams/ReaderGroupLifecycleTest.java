@@ -26,6 +26,7 @@ import io.headrace.engine.streams.api.StreamReply.UpdateReaderGroupStatus;
 import io.headrace.engine.streams.api.StreamReply.UpdateSubscriberStatus;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReaderGroupLifecycleTest {
@@ -46,6 +47,17 @@ class ReaderGroupLifecycleTest {
 
     private static ReaderGroupUpdated update(StreamsHarness rig, ReaderGroupConfiguration configuration) {
         return (ReaderGroupUpdated) rig.execute(new StreamCommand.UpdateReaderGroup("s", "g", configuration));
+    }
+
+    @Test
+    void rejectsGroupOfTooManyStreamsWithRemedy() {
+        StreamName[] streams = IntStream.range(0, 10_000)
+                .mapToObj(i -> new StreamName("shop", new UUID(0, i).toString()))
+                .toArray(StreamName[]::new);
+
+        assertThat(withStream(1).execute(new StreamCommand.CreateReaderGroup("s", "g", configuration(0, streams))))
+                .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
+                        .contains("exceed 768 KiB", "combined stream"));
     }
 
     @Test

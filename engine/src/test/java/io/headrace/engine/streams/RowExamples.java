@@ -33,6 +33,7 @@ import io.headrace.engine.streams.Row.VerdictRow;
 import io.headrace.engine.streams.Row.WorkRow;
 import io.headrace.engine.streams.Row.WriterRow;
 import io.headrace.engine.streams.Work.Subject;
+import io.headrace.engine.streams.api.CombinedStream;
 import io.headrace.engine.streams.api.Decision;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
@@ -130,6 +131,7 @@ final class RowExamples {
                 new Row.DueRow(STREAM, 1012),
                 new Row.DeferredMarkRow(STREAM),
                 new Row.EmptySinceRow(STREAM, 1013),
+                new Row.CombinedStreamRow("s", new CombinedStream("all", 4), 7, true),
                 new Row.ScopeConfigurationRow("s", new ScopeConfiguration(RICH, 1014, 100)),
                 new CallerRow(1000, 3, 4, new Progress(0x0102030405060708L, List.of(6L, 7L))),
                 new MarkRow(

@@ -98,6 +98,12 @@ final class RebuildPlan implements AutoCloseable {
         for (SegmentInventory inventory : inventories) {
             inventory.readerGroups().forEach((group, segment) -> report.addGroup(group, repairGroup(segment)));
         }
+        inventories.stream()
+                .flatMap(inventory -> inventory.combinedStreams().stream())
+                .forEach(
+                        stream -> report.addFinding(
+                                stream.toString(),
+                                "this combined stream and its sources are recovered separately, so their latest events may differ"));
         segments.forEach(SegmentsRebuild::finish);
         report.print(out);
     }

@@ -15,6 +15,7 @@ import io.headrace.codecs.control.StreamsInScopeRequest;
 import io.headrace.codecs.control.StreamsInScopeResponse;
 import io.headrace.codecs.control.StreamsInScopeWithTagRequest;
 import io.headrace.codecs.name.NameRange;
+import io.headrace.engine.streams.api.CombinedStream;
 import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
@@ -76,7 +77,9 @@ final class ScopeProcedures {
                         ScopeConfigured.getDefaultInstance(),
                         ScopeProcedures::toCommand,
                         StreamReply.Accepted.class,
-                        (request, reply) -> ScopeConfigured.getDefaultInstance()),
+                        (request, reply) -> ScopeConfigured.newBuilder()
+                                .setHasCombinedStream(request.hasCombinedStream())
+                                .build()),
                 command(
                         target,
                         "describeScope",
@@ -129,12 +132,17 @@ final class ScopeProcedures {
     }
 
     private static StreamCommand toCommand(ScopeConfig request) {
-        return new StreamCommand.ConfigureScope(
+        return StreamCommand.configureScope(
                 request.getScope(),
                 new ScopeConfiguration(
                         request.hasCreateOnAppend() ? FromProto.configuration(request.getCreateOnAppend()) : null,
                         request.getDeleteEmptyMillis(),
-                        request.getMaxStreams()));
+                        request.getMaxStreams()),
+                request.hasCombinedStream()
+                        ? new CombinedStream(
+                                request.getCombinedStream().getName(),
+                                request.getCombinedStream().getSegments())
+                        : null);
     }
 
     private static DescribeScopeResponse toDescription(ScopeInfo request, StreamReply.ScopeDescription reply) {
@@ -147,6 +155,10 @@ final class ScopeProcedures {
         if (streams != null) {
             config.setCreateOnAppend(ToProto.configuration(new StreamName("", ""), streams).toBuilder()
                     .clearStreamInfo());
+        }
+        CombinedStream combined = reply.combined();
+        if (combined != null) {
+            config.getCombinedStreamBuilder().setName(combined.name()).setSegments(combined.segments());
         }
         return DescribeScopeResponse.newBuilder()
                 .setConfig(config)

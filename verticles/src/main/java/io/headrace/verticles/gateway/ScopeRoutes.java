@@ -91,8 +91,7 @@ final class ScopeRoutes {
     }
 
     private Future<ApiResponse> configure(RoutingContext context) {
-        StreamCommand command = new StreamCommand.ConfigureScope(
-                AdminApi.scope(context), ScopeSettingsJson.read(AdminApi.body(context)));
+        StreamCommand command = ScopeSettingsJson.toCommand(AdminApi.scope(context), AdminApi.body(context));
         return HttpAuthHandler.auditChange(
                 context, partitions.submit(command, StreamReply.Accepted.class).map(ApiResponse.noContent()));
     }

@@ -9,6 +9,7 @@ import io.headrace.codecs.wire.FailureReply.SegmentIsSealed;
 import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
 import io.headrace.codecs.wire.FailureReply.WrongHost;
 import io.headrace.codecs.wire.MirroredNotice;
+import io.headrace.codecs.wire.RejectionNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.DamagedRange;
@@ -161,6 +162,8 @@ class PendingRequest extends QueuedReply implements ReplyTo<SegmentReply> {
             return new SegmentAlreadyExists(requestId, segment);
         } else if (rejection instanceof SegmentReply.BadArgument bad) {
             return new ErrorMessage(requestId, segment, bad.message(), ErrorMessage.ILLEGAL_ARGUMENT);
+        } else if (rejection instanceof SegmentReply.WriteRejected rejected) {
+            return RejectionNotice.toReply(requestId, segment, rejected.problem());
         } else if (rejection instanceof SegmentReply.Mirrored) {
             // Clients retry after WrongHost, and can succeed once the segment is released.
             return new WrongHost(requestId, segment, "", MirroredNotice.of("segment"));

@@ -125,8 +125,11 @@ final class WireWriterManager {
                                     setup.requestId(), segment, id, ((SegmentReply.Attribute) reply).value())));
             return;
         }
-        Function<SegmentReply, AppendSetup> ready = reply ->
-                new AppendSetup(setup.requestId(), segment, id, ((SegmentReply.AppendReady) reply).lastEventNumber());
+        Function<SegmentReply, AppendSetup> ready = reply -> {
+            SegmentReply.AppendReady bound = (SegmentReply.AppendReady) reply;
+            writer.setCopied(bound.isCopied());
+            return new AppendSetup(setup.requestId(), segment, id, bound.lastEventNumber());
+        };
         connection.submitNow(
                 writer.partition(),
                 new SegmentCommand.SetupAppend(segment, id, connection.id()),
@@ -247,8 +250,8 @@ final class WireWriterManager {
     private void checkEvents(WireWriterSession writer, AppendStream.Append append) {
         boolean mayUpdate = writer.mayUpdate();
         EventScanner events = new EventScanner(!mayUpdate && !writer.storesValues()).scan(append.data());
-        // The count drives automatic scaling.
-        int count = mayUpdate ? append.eventCount() : (int) Math.max(1, events.eventCount());
+        // The count drives automatic scaling, and the memory that copies are charged.
+        int count = mayUpdate && !writer.isCopied() ? append.eventCount() : (int) Math.max(1, events.eventCount());
         String framingProblem = events.framingProblem();
         String problem = framingProblem != null ? framingProblem : events.metadataProblem();
         if (problem == null) {
@@ -296,7 +299,7 @@ final class WireWriterManager {
         node.counters().appends.increment();
         node.counters().events.add(eventCount);
         node.counters().appendedBytes.add(append.data().readableBytes());
-        WireWriterSession.InFlightAppend inFlight = writer.trackAppend(append, buffers);
+        WireWriterSession.InFlightAppend inFlight = writer.trackAppend(append, eventCount, buffers);
         buffers = new RetainedBuffers();
         connection.flow().onRequestSubmitted(inFlight.cost());
         connection.flow().onAppendSubmitted(append.data().readableBytes());

@@ -2,6 +2,7 @@
 package io.headrace.verticles.wire;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.codecs.record.CombinedRecords;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
 import io.headrace.codecs.wire.AppendReply.ConditionalCheckFailed;
 import io.headrace.codecs.wire.AppendReply.DataAppended;
@@ -44,7 +45,13 @@ final class WireWriterSession {
     /** Whether a lookup has shown that the stream does not store records. */
     private boolean storesValues;
 
+    /** Whether the partition also logs a copy of each event, for a combined stream. */
+    private boolean isCopied;
+
     private int appendsInFlight;
+
+    /** Whether the partition has rejected an append, and therefore rejects the later ones. */
+    private boolean isUnbound;
 
     /** The reply to the first rejected append. It is sent after the replies to all earlier appends. */
     private @Nullable Reply rejection;
@@ -103,6 +110,14 @@ final class WireWriterSession {
         return storesValues;
     }
 
+    boolean isCopied() {
+        return isCopied;
+    }
+
+    void setCopied(boolean copied) {
+        isCopied = copied;
+    }
+
     void markStoresValues() {
         storesValues = true;
     }
@@ -147,9 +162,12 @@ final class WireWriterSession {
     }
 
     /** Creates the handler that receives the reply to an append and then releases its buffers. */
-    InFlightAppend trackAppend(AppendStream.Append append, RetainedBuffers buffers) {
+    InFlightAppend trackAppend(AppendStream.Append append, int eventCount, RetainedBuffers buffers) {
         appendsInFlight++;
-        return new InFlightAppend(append, buffers);
+        long copyBytes = isCopied
+                ? append.data().readableBytes() + (long) eventCount * CombinedRecords.overheadBytes(segment)
+                : 0;
+        return new InFlightAppend(append, buffers, (int) Math.min(copyBytes, CombinedRecords.MAX_BYTES));
     }
 
     /** Sends the pending cumulative acknowledgement, if any. */
@@ -200,6 +218,12 @@ final class WireWriterSession {
             connection.send(new SegmentIsSealed(append.requestId, segment, append.eventNumber));
         } else if (reply instanceof SegmentReply.NoSuchSegment) {
             connection.send(new NoSuchSegment(append.requestId, segment, -1));
+        } else if (reply instanceof SegmentReply.WriteRejected rejected) {
+            // It precedes any append that this listener has rejected.
+            rejection = RejectionNotice.toReply(append.requestId, segment, rejected.problem());
+            isUnbound = true;
+        } else if (reply instanceof SegmentReply.InvalidEventNumber && isUnbound) {
+            return; // the rejection covers the later appends
         } else if (reply instanceof SegmentReply.InvalidEventNumber) {
             connection.send(new InvalidEventNumber(id, append.requestId, append.eventNumber));
             closeConnection();
@@ -222,13 +246,13 @@ final class WireWriterSession {
         private @Nullable SegmentReply reply;
         private String lostReason = "";
 
-        private InFlightAppend(AppendStream.Append append, RetainedBuffers buffers) {
+        private InFlightAppend(AppendStream.Append append, RetainedBuffers buffers, int copyBytes) {
             this.requestId = append.requestId();
             this.eventNumber = append.eventNumber();
             this.conditional = append.expectedOffset() != AppendStream.UNCONDITIONAL;
             this.bytes = append.data().readableBytes();
             // The buffers also include the block padding.
-            this.cost = Math.max(bytes, buffers.bytes()) + APPEND_OVERHEAD;
+            this.cost = Math.max(bytes, buffers.bytes()) + copyBytes + APPEND_OVERHEAD;
             this.buffers = buffers;
         }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.control;
 
+import io.headrace.client.CombinedStream;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
@@ -71,10 +72,17 @@ public final class ScopeCalls {
                 .setMaxStreams(settings.maxStreams());
         settings.createOnAppend()
                 .ifPresent(streams -> request.setCreateOnAppend(StreamConfigConverter.toBuilder(streams)));
+        settings.combinedStream().ifPresent(stream -> request.getCombinedStreamBuilder()
+                .setName(stream.name())
+                .setSegments(stream.segments()));
         return controller
                 .call("configureScope", request.build(), ScopeConfigured.getDefaultInstance())
                 .recover(cause -> translate(cause, scope))
-                .mapEmpty();
+                .compose(reply -> reply.getHasCombinedStream() == request.hasCombinedStream()
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(
+                                new RejectedException("the server has applied the other settings of scope " + scope
+                                        + ", but does not support combined streams; upgrade it to 0.5.0")));
     }
 
     public Future<ScopeDescription> describe(String scope) {
@@ -90,7 +98,12 @@ public final class ScopeCalls {
                         ? Optional.of(StreamConfigConverter.fromProto(config.getCreateOnAppend()))
                         : Optional.empty(),
                 Duration.ofMillis(config.getDeleteEmptyMillis()),
-                config.getMaxStreams());
+                config.getMaxStreams(),
+                config.hasCombinedStream()
+                        ? Optional.of(new CombinedStream(
+                                config.getCombinedStream().getName(),
+                                config.getCombinedStream().getSegments()))
+                        : Optional.empty());
     }
 
     private static <T> Future<T> translate(Throwable cause, String scope) {

@@ -4,6 +4,7 @@ package io.headrace.engine.streams.api;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A command for a {@code streams} partition. Most commands correspond to a controller RPC. Each documents its
@@ -53,6 +54,22 @@ public sealed interface StreamCommand {
      * or INVALID_ARGUMENT if the settings are invalid.
      */
     record ConfigureScope(String scope, ScopeConfiguration configuration) implements StreamCommand {}
+
+    /**
+     * Like {@link ConfigureScope}, for a scope that has or gets a combined stream. Replies once that stream exists. It is a separate
+     * command, because version 0.4.0 would ignore an additional component.
+     */
+    record ConfigureCombinedScope(StreamName stream, int segments, ScopeConfiguration configuration)
+            implements OfStream {}
+
+    /** Returns the command that replaces a scope's settings. Reply: {@link StreamReply.Accepted}. */
+    static StreamCommand configureScope(
+            String scope, ScopeConfiguration configuration, @Nullable CombinedStream combined) {
+        return combined == null
+                ? new ConfigureScope(scope, configuration)
+                : new ConfigureCombinedScope(
+                        new StreamName(scope, combined.name()), combined.segments(), configuration);
+    }
 
     /** Gets a scope's settings. Reply: {@link StreamReply.ScopeDescription}. Fails with NOT_FOUND if it does not exist. */
     record DescribeScope(String scope) implements StreamCommand {}

@@ -63,8 +63,12 @@ public sealed interface StreamReply {
      * The settings and the size of a scope.
      *
      * @param streams the number of user streams
+     * @param combined null if the scope has no combined stream
      */
-    record ScopeDescription(ScopeConfiguration configuration, long streams) implements StreamReply {}
+    record ScopeDescription(
+            ScopeConfiguration configuration,
+            long streams,
+            @Nullable CombinedStream combined) implements StreamReply {}
 
     enum ListStatus {
         SUCCESS,

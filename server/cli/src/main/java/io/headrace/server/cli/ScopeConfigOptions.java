@@ -1,12 +1,14 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.client.CombinedStream;
 import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,11 +34,31 @@ final class ScopeConfigOptions {
     @Nullable
     Long maxStreams;
 
+    @Option(
+            names = "--combined-stream",
+            paramLabel = "NAME",
+            description =
+                    "Adds a stream that receives a copy of each event of all others. The scope must have no streams yet.")
+    @Nullable
+    String combinedStream;
+
+    @Option(
+            names = "--combined-segments",
+            paramLabel = "N",
+            description = "The segments of the combined stream (default: 1).")
+    @Nullable
+    Integer combinedSegments;
+
     @Mixin
     private final StreamConfigOptions streams = new StreamConfigOptions();
 
     boolean isEmpty() {
-        return createOnAppend == null && deleteEmptyAfter == null && maxStreams == null && streams.isEmpty();
+        return createOnAppend == null
+                && deleteEmptyAfter == null
+                && maxStreams == null
+                && combinedStream == null
+                && combinedSegments == null
+                && streams.isEmpty();
     }
 
     /**
@@ -47,15 +69,34 @@ final class ScopeConfigOptions {
     ScopeConfiguration applyTo(ScopeConfiguration current) {
         ScopeConfiguration next =
                 ScopeConfiguration.defaults().withMaxStreams(maxStreams == null ? current.maxStreams() : maxStreams);
-        if (createOnAppend == null ? current.createOnAppend().isPresent() : createOnAppend) {
+        Optional<CombinedStream> combined = combinedStream(current);
+        if (combined.isPresent()) {
+            next = next.withCombinedStream(combined.get().name(), combined.get().segments());
+        }
+        if (createOnAppend == null ? current.createOnAppend().isPresent() || combined.isPresent() : createOnAppend) {
             return next.withCreateOnAppend(
                             streams.applyTo(current.createOnAppend().orElse(StreamConfiguration.fixed(1))))
                     .withDeleteEmptyAfter(deleteEmptyAfter == null ? current.deleteEmptyAfter() : deleteEmptyAfter);
+        }
+        if (combined.isPresent()) {
+            throw new IllegalArgumentException("a combined stream requires --create-on-append");
         }
         if (!streams.isEmpty() || (deleteEmptyAfter != null && !deleteEmptyAfter.isZero())) {
             throw new IllegalArgumentException("stream settings and --delete-empty-after require --create-on-append");
         }
         return next;
+    }
+
+    private Optional<CombinedStream> combinedStream(ScopeConfiguration current) {
+        Optional<CombinedStream> existing = current.combinedStream();
+        Optional<String> name = Optional.ofNullable(combinedStream).or(() -> existing.map(CombinedStream::name));
+        if (name.isEmpty() && combinedSegments != null) {
+            throw new IllegalArgumentException("--combined-segments requires --combined-stream");
+        }
+        int segments = combinedSegments == null
+                ? existing.map(CombinedStream::segments).orElse(1)
+                : combinedSegments;
+        return name.map(stream -> new CombinedStream(stream, segments));
     }
 
     static OutputRow addTo(OutputRow row, ScopeConfiguration settings) {
@@ -69,6 +110,8 @@ final class ScopeConfigOptions {
                         .with("scaling", StreamConfigOptions.format(stream.scaling()))
                         .with("retention", StreamConfigOptions.format(stream.retention()))
                         .with("deleteEmptyAfter", expiry.isZero() ? "never" : Units.formatDuration(expiry)));
+        settings.combinedStream().ifPresent(stream -> row.with("combinedStream", stream.name())
+                .with("combinedSegments", stream.segments()));
         return row;
     }
 }

@@ -60,6 +60,20 @@ final class EntityStreamsTest extends GatewayTest {
     }
 
     @Test
+    void copiesAppendsToCombinedStream() throws Exception {
+        JsonObject combined = JsonObject.of("name", "all", "segments", 2);
+        assertStatus(204, configure(get(settings).put("combinedStream", combined)));
+
+        assertStatus(201, post(events("a") + "?expected=new", "placed"));
+        assertStatus(201, post(events("b") + "?producer=p&sequence=1", "other"));
+
+        assertThat(get(settings).getJsonObject("combinedStream")).isEqualTo(combined);
+        assertThat(values(events("all") + "?key=a", "events", "text")).containsExactly("placed");
+        assertStatus(400, post(events("all"), "direct"));
+        assertStatus(412, configure(new JsonObject()));
+    }
+
+    @Test
     void createsStreamsUpToLimitAndListsThemByPrefix() throws Exception {
         assertStatus(204, configure(get(settings).put("maxStreams", 3)));
         assertStatus(404, HTTP.send(request(events("read")).build(), BodyHandlers.ofString()));

@@ -87,7 +87,7 @@ final class ExampleConsumers {
     }
 
     /** Returns an example, after verifying that a guide lists it from the given text on. */
-    private static Path listed(String example, String guide, String start) throws IOException {
+    static Path listed(String example, String guide, String start) throws IOException {
         String source = Files.readString(ROOT.resolve(example));
         assertThat(Files.readString(ROOT.resolve("docs/guides/" + guide)))
                 .contains(source.substring(source.indexOf(start)));

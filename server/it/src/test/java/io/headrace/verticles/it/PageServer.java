@@ -9,7 +9,11 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class PageServer implements AutoCloseable {
     private final HttpServer server;
     private final CompletableFuture<JsonObject> result = new CompletableFuture<>();
+    private final Map<String, byte[]> files = new ConcurrentHashMap<>();
     private volatile JsonObject config = new JsonObject();
     private volatile Runnable disconnect = () -> {};
     private volatile Supplier<String> tokens = () -> "";
@@ -45,6 +50,12 @@ final class PageServer implements AutoCloseable {
         tokens = source;
     }
 
+    /** Serves a file that is not a resource, and returns its URL. */
+    String serve(Path file) throws IOException {
+        files.put("/" + file.getFileName(), Files.readAllBytes(file));
+        return origin() + "/" + file.getFileName();
+    }
+
     /** Returns the result reported by the page. */
     CompletableFuture<JsonObject> result() {
         return result;
@@ -66,7 +77,11 @@ final class PageServer implements AutoCloseable {
                     result.complete(new JsonObject(new String(body, StandardCharsets.UTF_8)));
                     send(exchange, "text/plain", new byte[0]);
                 }
-                default -> send(exchange, path.endsWith(".html") ? "text/html" : "text/javascript", resource(path));
+                default ->
+                    send(
+                            exchange,
+                            path.endsWith(".html") ? "text/html" : "text/javascript",
+                            files.containsKey(path) ? files.get(path) : resource(path));
             }
         }
     }
