@@ -147,12 +147,18 @@ final class BridgeApi {
 
     Future<Void> close() {
         isClosed = true;
+        return Future.join(
+                        memberships.drain().andThen(drained -> release()),
+                        pools == null ? Future.succeededFuture() : pools.stop())
+                .mapEmpty();
+    }
+
+    private void release() {
         List.copyOf(members).forEach(member -> member.remove(stoppedError()));
         notifier.close();
         tableWatches.close();
         publisher.close();
         producers.close();
-        return pools == null ? Future.succeededFuture() : pools.stop();
     }
 
     private static ProblemException stoppedError() {

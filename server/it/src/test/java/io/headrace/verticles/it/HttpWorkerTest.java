@@ -201,6 +201,9 @@ final class HttpWorkerTest extends GatewayTest {
 
         assertStatus(409, post(path.replace("/g/", "/other/") + "ack", ack));
         assertStatus(409, answer("ack", JsonObject.of("delivery", "forged"), "{}"));
+        write("b1");
+        String next = next("{}").getString("delivery");
+        assertStatus(409, answer("ack", JsonObject.of("delivery", next.replaceFirst("-2\\b", "-1")), "{}"));
         assertStatus(404, post(path.replace("/g/", "/missing/") + "fetch", "{}"));
         assertStatus(400, post(path + "ack", "{}"));
         assertStatus(400, answer("nack", event, "{'permanent':1}"));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the server process of a WebSocket member, which therefore never leaves its group. */
+/** Kills or stops the server process of a WebSocket member. */
 @Tag("long")
 final class KilledGatewayIT {
     private static final StreamName STREAM = new StreamName("shop", "orders");
@@ -36,14 +36,7 @@ final class KilledGatewayIT {
         RestartableServer server = new RestartableServer("server", directory.resolve("data"), directory);
         URI controller = URI.create("tcp://" + server.start(List.of(), Map.of()).controller());
         try (HeadraceClient client = HeadraceClient.connect(controller)) {
-            client.administration().createScope("shop").ignoreElement().blockingAwait();
-            client.administration()
-                    .createStream(STREAM, StreamConfiguration.fixed(1))
-                    .ignoreElement()
-                    .blockingAwait();
-            client.writer(STREAM, Serializers.utf8())
-                    .writeAll(Flowable.just("milk", "tea").map(StreamRecord::of))
-                    .blockingAwait();
+            write(client);
             // The group comes last, on the supervisor's second page.
             Flowable.range(0, 102)
                     .flatMapSingle(
@@ -71,6 +64,41 @@ final class KilledGatewayIT {
         } finally {
             server.process().kill();
         }
+    }
+
+    @Test
+    void acceptsAnswerOfMemberWhileServerStops() throws Exception {
+        RestartableServer server = new RestartableServer("server", directory.resolve("data"), directory);
+        URI controller = URI.create("tcp://" + server.start(List.of(), Map.of()).controller());
+        try {
+            try (HeadraceClient client = HeadraceClient.connect(controller)) {
+                write(client);
+            }
+            try (TestWebSocketPeer first = join(server, "first")) {
+                String delivery = first.nextJson().getString("delivery");
+                server.process().terminate();
+                eventually("a recall", () -> first.recalls.get() > 0);
+                first.send(message("ack", "g").put("delivery", delivery));
+                server.process().awaitExit();
+            }
+            server.start(List.of(), Map.of());
+            try (TestWebSocketPeer second = join(server, "second")) {
+                assertThat(second.nextJson().getString("text")).isEqualTo("tea");
+            }
+        } finally {
+            server.process().kill();
+        }
+    }
+
+    private static void write(HeadraceClient client) {
+        client.administration().createScope("shop").ignoreElement().blockingAwait();
+        client.administration()
+                .createStream(STREAM, StreamConfiguration.fixed(1))
+                .ignoreElement()
+                .blockingAwait();
+        client.writer(STREAM, Serializers.utf8())
+                .writeAll(Flowable.just("milk", "tea").map(StreamRecord::of))
+                .blockingAwait();
     }
 
     private static TestWebSocketPeer join(RestartableServer server, String reader) throws InterruptedException {

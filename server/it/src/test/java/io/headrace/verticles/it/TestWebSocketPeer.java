@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A JDK WebSocket client that queues received messages. */
@@ -23,6 +24,7 @@ public final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseabl
     public static final String JSON = "headrace.json.v2";
     public static final String BINARY = "headrace.binary.v2";
 
+    final AtomicInteger recalls = new AtomicInteger();
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<Buffer> receivedBytes = new LinkedBlockingQueue<>();
     private final StringBuilder part = new StringBuilder();
@@ -81,6 +83,8 @@ public final class TestWebSocketPeer implements WebSocket.Listener, AutoCloseabl
             // A recall needs no reaction, and can arrive at any time.
             if (part.indexOf("{\"op\":\"recall\"") != 0) {
                 received.add(part.toString());
+            } else {
+                recalls.incrementAndGet();
             }
             part.setLength(0);
         }

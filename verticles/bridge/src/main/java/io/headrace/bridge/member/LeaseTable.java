@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -198,7 +199,11 @@ final class LeaseTable {
     }
 
     private String startLease(Offer offer, @Nullable Holder holder, long timeoutMillis, long nowMillis) {
-        String id = idPrefix + ++leaseCount;
+        // The random part keeps a late or mistaken answer from matching another delivery.
+        String id = idPrefix
+                + ++leaseCount
+                + '-'
+                + Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), Character.MAX_RADIX);
         offer.queue = null;
         offer.id = id;
         offer.holder = holder;

@@ -45,6 +45,7 @@ public final class PeerMembership {
     /** Whether a batch occupies memory. Vert.x backpressure is not sufficient, because it counts only messages. */
     private boolean isSending;
 
+    private boolean isDraining;
     private boolean hasLeft;
 
     /**
@@ -84,6 +85,16 @@ public final class PeerMembership {
         if (!hasLeft) {
             connection.tick(nodes);
         }
+    }
+
+    /** Sends no further events, and recalls those that the peer has not started. */
+    void drain() {
+        isDraining = true;
+        connection.recallAll();
+    }
+
+    boolean hasUnansweredEvents() {
+        return !unanswered.isEmpty();
     }
 
     private void onSilent(Duration sessionTimeout) {
@@ -249,7 +260,7 @@ public final class PeerMembership {
     private final class PoolListener implements PoolConnection.Worker {
         @Override
         public int demand() {
-            return isSending || !unsent.isEmpty() || peer.isFull()
+            return isDraining || isSending || !unsent.isEmpty() || peer.isFull()
                     ? 0
                     : (int) Math.min(permits, MAX_PENDING_EVENTS - unanswered.size());
         }
@@ -268,6 +279,9 @@ public final class PeerMembership {
         public void onEvents(List<WorkerEvent> events) {
             if (!events.isEmpty()) {
                 events.forEach(event -> unsent.put(event.delivery(), event));
+                if (isDraining) {
+                    connection.recallAll();
+                }
                 pump();
             }
         }

@@ -21,6 +21,7 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -35,6 +36,11 @@ public final class PeerMembershipManager {
     /** Once an owner has used half of its share, its further workers get small batches, so that it can have many more. */
     private static final int SMALL_BATCH_BYTES = 16 << 10;
 
+    /** How long workers get to answer their deliveries when this gateway or bridge stops. Shorter than the wait of their pools. */
+    private static final long DRAIN_MILLIS = 1_500;
+
+    private static final long DRAIN_CHECK_MILLIS = 20;
+
     private final HeadraceClient client;
     private final Context context;
     private final FeedLoop loop;
@@ -43,6 +49,7 @@ public final class PeerMembershipManager {
     private final WorkerRouter router;
     private final Set<PeerMembership> members = new LinkedHashSet<>();
     private boolean isTicking;
+    private boolean isDraining;
 
     public PeerMembershipManager(
             HeadraceClient client,
@@ -150,6 +157,9 @@ public final class PeerMembershipManager {
             memory.release();
             endHandler.run();
         });
+        if (isDraining) {
+            member.drain();
+        }
         if (!isTicking) {
             scheduleTick();
         }
@@ -164,6 +174,21 @@ public final class PeerMembershipManager {
                 WorkerRouter.Nodes nodes = router.nodes();
                 List.copyOf(members).forEach(member -> member.tick(nodes));
             });
+        }
+    }
+
+    /** Stops all deliveries. Completes once the workers have answered the earlier ones, or after a short time. */
+    public Future<Void> drain() {
+        isDraining = true;
+        List.copyOf(members).forEach(PeerMembership::drain);
+        return Future.future(drained -> awaitAnswers(loop.nowMillis() + DRAIN_MILLIS, drained));
+    }
+
+    private void awaitAnswers(long deadlineMillis, Promise<Void> drained) {
+        if (loop.nowMillis() < deadlineMillis && members.stream().anyMatch(PeerMembership::hasUnansweredEvents)) {
+            loop.schedule(DRAIN_CHECK_MILLIS, () -> awaitAnswers(deadlineMillis, drained));
+        } else {
+            drained.complete();
         }
     }
 

@@ -38,7 +38,7 @@ final class PoolConnection {
         /** Returns the maximum size of the next events. */
         int batchBytes();
 
-        /** @throws ProblemException if the worker may not read the stream */
+        /** Throws {@link ProblemException} if the worker may not read the stream. */
         void authorize(StreamName stream);
 
         void onEvents(List<WorkerEvent> events);
@@ -247,7 +247,8 @@ final class PoolConnection {
         }
     }
 
-    private void recallAll() {
+    /** Asks the worker to release the deliveries that it has not started. */
+    void recallAll() {
         List.copyOf(epoch.leases).forEach(this::recall);
     }
 

@@ -22,7 +22,6 @@ import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
 /** Connects a {@link WorkerPool} to its member of the reader group, and accounts for their memory. Confined to the pool's event loop. */
@@ -73,9 +72,7 @@ final class PoolMember implements WorkerPool.Host {
         this.state = state;
         this.log = log;
         this.closeHandler = closeHandler;
-        // The random part prevents a late answer from matching a delivery of a later pool.
-        String random = Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), Character.MAX_RADIX);
-        this.pool = new WorkerPool(loop, key, WorkerPoolManager.deliveryPrefix(node) + random + "-", this);
+        this.pool = new WorkerPool(loop, key, WorkerPoolManager.deliveryPrefix(node), this);
         this.memory = state.reserve(owner, PeerLimits.SUBSCRIPTION_BYTES);
     }
 

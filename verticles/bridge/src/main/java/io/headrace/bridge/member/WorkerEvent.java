@@ -31,6 +31,7 @@ public record WorkerEvent(String delivery, int attempt, Event<byte[]> event, boo
     }
 
     /** Stands in for the position of an event that has left its member, which workers do not receive. */
+    @SuppressWarnings("DoNotCallSuggester") // It serves as a supplier.
     public static Position noPosition() {
         throw new UnsupportedOperationException("the event of a worker has no position");
     }

@@ -123,20 +123,21 @@ final class WorkerPool {
     private @Nullable WorkerReply outcome;
 
     private boolean isReported;
-    private long keepUntilMillis;
+    private long lastRequestMillis = Long.MIN_VALUE;
+    private long reportUntilMillis = Long.MIN_VALUE;
+    private boolean isPreferred = true;
     private long nextExtensionMillis;
     private boolean isStopping;
     private boolean isClosed;
 
-    /** @param idPrefix starts the IDs of all deliveries, and must be unique */
+    /** @param idPrefix starts the IDs of all deliveries */
     WorkerPool(FeedLoop loop, PoolKey key, String idPrefix, Host host) {
         this.loop = loop;
         this.key = key;
         this.host = host;
         this.table = new LeaseTable(loop, idPrefix, !(key.failurePolicy() instanceof FailurePolicy.Fail));
         this.inbox = new DeliveryInbox(loop, this);
-        this.keepUntilMillis = loop.nowMillis();
-        this.nextExtensionMillis = keepUntilMillis + EXTENSION_MILLIS;
+        this.nextExtensionMillis = loop.nowMillis() + EXTENSION_MILLIS;
     }
 
     /** Joins the group, unless the pool has been closed. */
@@ -167,7 +168,7 @@ final class WorkerPool {
         }
         Session session = request.session() == null ? null : attach(request.session(), request.owner());
         if (request.session() == null) {
-            keepFor(IDLE_MILLIS);
+            noteRequest();
         }
         if (session == null && (request.session() != null || isStopping)) {
             handler.accept(isStopping ? STOPPING : EXPIRED);
@@ -309,7 +310,7 @@ final class WorkerPool {
             if (offer.holder() instanceof Session session) {
                 affected.add(session);
             } else {
-                keepFor(IDLE_MILLIS);
+                noteRequest();
             }
             if (table.answer(offer, answer.kind(), answer.reason()) && outcome == null) {
                 stale.remove(delivery);
@@ -407,15 +408,20 @@ final class WorkerPool {
         waiting.remove(fetch);
         unmarkReady(fetch);
         if (fetch.session == null) {
-            keepFor(IDLE_MILLIS);
+            noteRequest();
         } else {
             fetch.session.fetch = null;
         }
         fetch.handler.accept(reply);
     }
 
-    private void keepFor(long millis) {
-        keepUntilMillis = Math.max(keepUntilMillis, loop.nowMillis() + millis);
+    private void noteRequest() {
+        lastRequestMillis = loop.nowMillis();
+    }
+
+    /** Sets whether gateways send new fetches to this node. If not, the segments must not wait here for further ones. */
+    void setPreferred(boolean preferred) {
+        isPreferred = preferred;
     }
 
     /** Enforces all timeouts. */
@@ -430,7 +436,7 @@ final class WorkerPool {
                 .toList()
                 .forEach(offer -> {
                     table.expire(offer);
-                    keepFor(IDLE_MILLIS);
+                    noteRequest();
                 });
         List.copyOf(sessions.values()).forEach(session -> check(session, now));
         if (now >= nextExtensionMillis) {
@@ -479,7 +485,7 @@ final class WorkerPool {
         isReported = !waiting.isEmpty();
         List.copyOf(waiting).forEach(fetch -> reply(fetch, result));
         if (hasFailedWith(WorkerReply.Failure.DATA_LOST) || hasFailedWith(WorkerReply.Failure.EVENT_FAILED)) {
-            keepFor(REPORT_MILLIS);
+            reportUntilMillis = loop.nowMillis() + REPORT_MILLIS;
         }
         dispatch();
     }
@@ -500,7 +506,8 @@ final class WorkerPool {
         return sessions.isEmpty()
                 && waiting.isEmpty()
                 && table.leases().isEmpty()
-                && loop.nowMillis() >= keepUntilMillis;
+                && loop.nowMillis() >= reportUntilMillis
+                && (!isPreferred || loop.nowMillis() >= lastRequestMillis + IDLE_MILLIS);
     }
 
     /** Makes no further deliveries, and closes once the workers have answered the earlier ones. */

@@ -45,7 +45,7 @@ public final class WorkerPoolManager {
     /** Keyed by group. */
     private final Map<String, Map<PoolKey, PoolMember>> members = new HashMap<>();
 
-    private List<String> liveNodes = List.of();
+    private WorkerRouter.Nodes nodes = WorkerRouter.Nodes.of("");
     private boolean isTicking;
     private boolean isStopping;
 
@@ -107,19 +107,19 @@ public final class WorkerPoolManager {
         PoolMember member = new PoolMember(loop, client, state, first, router.self(), log, () -> remove(first.pool()));
         members.computeIfAbsent(first.group(), group -> new HashMap<>()).put(first.pool(), member);
         if (!isTicking) {
-            liveNodes = router.nodes().live();
+            nodes = router.nodes();
             scheduleTick();
         }
-        member.pool().fetch(first, handler);
         member.start(context, router.self());
         removePredecessors(member);
+        member.pool().fetch(first, handler);
     }
 
     /** A node that the others have excluded must not remove their members. */
     private void removePredecessors(PoolMember member) {
-        WorkerRouter.Nodes nodes = router.nodes();
-        if (nodes.live().contains(router.self())) {
-            member.removePredecessors(nodes.live());
+        List<String> live = router.nodes().live();
+        if (live.contains(router.self())) {
+            member.removePredecessors(live);
         }
     }
 
@@ -146,12 +146,21 @@ public final class WorkerPoolManager {
             loop.schedule(WorkerPool.TICK_MILLIS, () -> {
                 scheduleTick();
                 all().forEach(member -> member.pool().tick());
-                List<String> previous = liveNodes;
-                liveNodes = router.nodes().live();
-                if (!liveNodes.containsAll(previous)) {
-                    all().forEach(this::removePredecessors);
-                }
+                followNodes();
             });
+        }
+    }
+
+    private void followNodes() {
+        WorkerRouter.Nodes previous = nodes;
+        nodes = router.nodes();
+        if (!nodes.equals(previous)) {
+            members.values()
+                    .forEach(ofGroup -> ofGroup.forEach((key, member) ->
+                            member.pool().setPreferred(nodes.nodeOf(key).equals(router.self()))));
+        }
+        if (!nodes.live().containsAll(previous.live())) {
+            all().forEach(this::removePredecessors);
         }
     }
 

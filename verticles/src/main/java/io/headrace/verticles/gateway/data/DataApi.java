@@ -136,7 +136,7 @@ public final class DataApi implements SocketEnvironment {
     public static DataApi mount(ApiRouter router, Vertx vertx, HeadraceClient client, GatewayResources node) {
         DataApi api = new DataApi(vertx.getOrCreateContext(), client, node, router);
         DataOptions options = api.options;
-        router.onShutdown(api::shutDown);
+        router.onShutdown(() -> api.memberships.drain().compose(drained -> api.shutDown()));
         router.filter("/v1/*", RequestPathValidator::check);
         router.get(SOCKET, Operation.CONNECT)
                 .handler(api.auth::authenticateUpgrade)
