@@ -90,8 +90,8 @@ public final class Mirror {
                 .compose(checked -> BoundedFanOut.forEach(registry.tables, TableMirror::prepare))
                 .compose(checked -> BoundedFanOut.forEach(scopes, registry.target::createScope))
                 .compose(created -> BoundedFanOut.forEach(registry.tables, TableMirror::claim))
-                .compose(created ->
-                        BoundedFanOut.forEach(scopes, scope -> registry.discover(scope, registry.targetOnly)))
+                .compose(created -> BoundedFanOut.forEach(scopes, scope -> registry.list(scope, registry.targetOnly)
+                        .compose(names -> registry.follow(scope, names))))
                 .onSuccess(listed -> {
                     runPass();
                     reportLag();
@@ -207,6 +207,8 @@ public final class Mirror {
                 .compose(done -> BoundedFanOut.forEach(
                         registry.followers.values().stream()
                                 .map(StreamFollower::mirror)
+                                // Sealing would end the combination. Only its sources can write to it.
+                                .filter(mirror -> !registry.isCombinedStream(mirror.stream()))
                                 .toList(),
                         mirror -> failures.attempt(mirror.stream().toString(), mirror::sealSource)))
                 .compose(done -> requireNoFailures(failures))
@@ -227,6 +229,9 @@ public final class Mirror {
                 .compose(done -> preflight.warnBeforeCutover(registry.followers.keySet()))
                 .compose(done -> BoundedFanOut.forEach(registry.streams(), StreamMirror::verifyTails))
                 .compose(same -> finishStreams())
+                .compose(same -> BoundedFanOut.forEach(
+                        selection.scopes(),
+                        scope -> TargetRecovery.releaseScope(target, scope, registry.listener::onWarning)))
                 .compose(same -> BoundedFanOut.forEach(registry.internalStreams.keySet(), target::release))
                 .compose(done -> BoundedFanOut.forEach(
                         selection.scopes(), scope -> TableMirror.release(target, scope, new ArrayList<>())))

@@ -2,6 +2,7 @@
 package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
 import io.headrace.mirror.endpoint.MirrorSource;
@@ -10,6 +11,7 @@ import io.headrace.mirror.remote.MirrorLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +44,7 @@ final class MirrorRegistry {
     /** Streams on the target that this mirror does not own. */
     final Set<StreamName> foreign = new HashSet<>();
 
+    private final Map<String, ScopeConfiguration> copiedSettings = new HashMap<>();
     private final CopyBudget budget = new CopyBudget(MAX_BYTES_IN_FLIGHT);
 
     MirrorRegistry(
@@ -78,8 +81,8 @@ final class MirrorRegistry {
         }
     }
 
-    /** Starts mirroring the streams in a source scope. Other copied or tracked streams are added to {@code unlisted}. */
-    Future<Void> discover(String scope, Set<StreamName> unlisted) {
+    /** Lists the streams in a source scope. Other copied or tracked streams are added to {@code unlisted}. */
+    Future<List<String>> list(String scope, Set<StreamName> unlisted) {
         return source.streams(scope)
                 .compose(names -> target.contents().streams(scope).map(copied -> {
                     Set<String> others = new HashSet<>(copied);
@@ -89,9 +92,32 @@ final class MirrorRegistry {
                             .forEach(stream -> others.add(stream.name()));
                     names.forEach(others::remove);
                     others.forEach(name -> unlisted.add(new StreamName(scope, name)));
-                    names.forEach(name -> add(new StreamName(scope, name)));
-                    return null;
+                    return names;
                 }));
+    }
+
+    /** Starts mirroring listed streams. The scope's settings are copied first, so that the target knows a combined stream among them. */
+    Future<Void> follow(String scope, List<String> names) {
+        return copySettings(scope).map(done -> {
+            names.forEach(name -> add(new StreamName(scope, name)));
+            return null;
+        });
+    }
+
+    boolean isCombinedStream(StreamName stream) {
+        return copiedSettings
+                .getOrDefault(stream.scope(), ScopeConfiguration.defaults())
+                .combinedStream()
+                .filter(combined -> combined.name().equals(stream.name()))
+                .isPresent();
+    }
+
+    private Future<Void> copySettings(String scope) {
+        return source.settings(scope)
+                .compose(settings -> settings.equals(copiedSettings.get(scope))
+                        ? Future.succeededFuture()
+                        : target.configureScope(scope, settings)
+                                .onSuccess(done -> copiedSettings.put(scope, settings)));
     }
 
     private StreamMirror createMirror(StreamName stream) {

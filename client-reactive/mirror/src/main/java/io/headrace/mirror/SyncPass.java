@@ -112,7 +112,8 @@ final class SyncPass {
     private Future<Void> discover(String scope) {
         return registry.continuity
                 .verifyId(scope)
-                .compose(done -> registry.discover(scope, targetOnly))
+                .compose(done -> registry.list(scope, targetOnly))
+                .compose(names -> registry.follow(scope, names).recover(cause -> onSettingsFailed(scope, cause)))
                 .recover(cause -> {
                     HeadraceException error = MirrorLoop.toError(cause);
                     if (error.isRetryable() || error instanceof ConflictException) {
@@ -121,6 +122,16 @@ final class SyncPass {
                     failures.add(scope, new RejectedException("cannot list streams: " + error.getMessage()));
                     return Future.succeededFuture();
                 });
+    }
+
+    /** A new combined stream conflicts with the copies of deleted streams, so the pass must go on to delete them. */
+    private Future<Void> onSettingsFailed(String scope, Throwable cause) {
+        HeadraceException error = MirrorLoop.toError(cause);
+        if (error.isRetryable()) {
+            return Future.failedFuture(error);
+        }
+        failures.add(error instanceof ConflictException ? scope + "/(settings)" : scope, error);
+        return Future.succeededFuture();
     }
 
     /** Counts an unfinished commit as a write. Ignores failures, because a release repeats the check. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** Operations with which an operator resolves a copy that cannot be completed. Confined to the event loop. */
 public final class TargetRecovery {
@@ -53,6 +54,7 @@ public final class TargetRecovery {
     private Future<List<String>> release(Collection<String> scopes) {
         List<String> tables = new ArrayList<>();
         return BoundedFanOut.forEach(scopes, this::inspectScope)
+                .compose(done -> BoundedFanOut.forEach(scopes, scope -> releaseScope(target, scope, warnings::add)))
                 .compose(done -> BoundedFanOut.forEach(scopes, scope -> TableMirror.release(target, scope, tables)))
                 .compose(done -> BoundedFanOut.forEach(ownedStreams, target::release))
                 .map(done -> {
@@ -65,6 +67,18 @@ public final class TargetRecovery {
                             + " groups may be behind, and anything that was never copied is missing");
                     return all;
                 });
+    }
+
+    /** Applies the settings that the target has stored for a scope, or warns that it cannot. */
+    static Future<Void> releaseScope(MirrorTarget target, String scope, Consumer<String> warnings) {
+        return target.releaseScope(scope).map(isApplied -> {
+            if (!isApplied) {
+                warnings.accept(
+                        "the combined stream of scope " + scope
+                                + " was not copied, so its settings are not applied; its streams are released as ordinary streams");
+            }
+            return null;
+        });
     }
 
     private Future<Void> inspectScope(String scope) {

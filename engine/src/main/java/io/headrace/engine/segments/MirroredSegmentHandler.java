@@ -89,6 +89,17 @@ final class MirroredSegmentHandler {
         turn.replyAfter(segment.lastChangeFrame, replyTo, SegmentReply.Ok.INSTANCE);
     }
 
+    void releaseCombined(
+            Segment segment,
+            SegmentCommand.ReleaseCombined command,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        if (command.mirror().equals(segment.mirror)) {
+            new SegmentRecord.SetCombination(segment.id, command.copyTarget()).logTo(turn);
+        }
+        release(segment, new SegmentCommand.Release(command.segment(), command.mirror()), replyTo, turn);
+    }
+
     private static void recordClaim(Segment segment, UUID mirror, long value, Turn<SegmentCommand, SegmentReply> turn) {
         new SegmentRecord.SetAttribute(
                         segment.id,

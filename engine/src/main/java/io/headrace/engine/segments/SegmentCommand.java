@@ -67,6 +67,10 @@ public sealed interface SegmentCommand {
     /** Opens a mirrored segment to all writers. Has no effect unless the segment belongs to the given mirror. */
     record Release(String segment, UUID mirror) implements SegmentCommand {}
 
+    /** Like {@link Release}, in a scope with a combined stream. For the last component, see {@link CreateCombined}. */
+    record ReleaseCombined(
+            String segment, UUID mirror, @Nullable String copyTarget) implements SegmentCommand {}
+
     /**
      * Reserves an empty table segment for a mirror until {@link Release}. Rejected if another mirror owns the segment,
      * or if this mirror has released it.

@@ -152,6 +152,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
                 SegmentCommand.ListSegment.class,
                 (list, replyTo, turn) -> turn.reply(replyTo, SegmentQueries.list(state, list.segmentId())));
         register(SegmentCommand.Release.class, Kind.ANY, mirrored::release);
+        register(SegmentCommand.ReleaseCombined.class, Kind.BYTES, mirrored::releaseCombined);
         register(SegmentCommand.ClaimTable.class, Kind.TABLE, mirrored::claimTable);
         register(SegmentCommand.MirrorCall.class, Kind.ANY, this::executeMirrorCall);
         registerQuery(SegmentCommand.GetOffsetAtTime.class, Kind.BYTES, SegmentQueries::offsetAtTime);

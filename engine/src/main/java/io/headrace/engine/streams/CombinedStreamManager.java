@@ -10,17 +10,21 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.api.CombinedStream;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.ScopeConfiguration;
+import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamName;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.epochs.Transition;
+import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains the scopes that have a combined stream, which receives a copy of each event of all their other user streams, the
  * <i>sources</i>. A scope gets one only while it has no user stream, and then only appends create streams in it, so none is ever missing.
+ * A mirror's target gets one through {@link MirroredScopeHandler}.
  *
  * <p>A source has one segment. Its name, as a routing key, selects a segment of the combined stream, and it gets the lowest free
  * segment number that has the same slot. Both are then in one partition, which logs them together. Scaling and transactions would
@@ -59,7 +63,7 @@ final class CombinedStreamManager {
         }
     }
 
-    private static @Nullable String findProblem(CombinedStream requested, ScopeConfiguration settings) {
+    static @Nullable String findProblem(CombinedStream requested, ScopeConfiguration settings) {
         StreamConfiguration sources = settings.createOnAppend();
         if (!Names.isUserName(requested.name())) {
             return "the name of the combined stream must consist of up to 250 letters, digits, dots and hyphens";
@@ -77,6 +81,8 @@ final class CombinedStreamManager {
     private static @Nullable String findConflict(ScopeData scope, CombinedStream requested, StreamsContext c) {
         if (scope.combined != null) {
             return scope.combined.stream().equals(requested) ? null : mustKeep(scope.combined);
+        } else if (scope.mirrored != null && scope.mirrored.hasSettings()) {
+            return "it is mirrored; release it first";
         } else if (scope.userStreams > 0) {
             return "a combined stream would lack the events of its " + scope.userStreams
                     + " existing streams; use a new scope, or delete them";
@@ -108,14 +114,15 @@ final class CombinedStreamManager {
                     "stream " + name + " has no segment numbers left; choose another name");
             return false;
         }
-        c.put(new Row.CombinedStreamRow(name.scope(), requested, first, false));
+        c.put(new Row.CombinedStreamRow(name.scope(), requested, first, 0, false));
         return true;
     }
 
+    /** Admits new sources once the combined stream has been created, or released by its mirror. */
     static void onCreated(StreamName stream, StreamsContext c) {
         Row.CombinedStreamRow row = of(stream, c.state());
-        if (row != null && !row.isCreated()) {
-            c.put(new Row.CombinedStreamRow(row.scope(), row.stream(), row.firstNumber(), true));
+        if (row != null && !row.isCreated() && row.name().equals(stream)) {
+            c.put(new Row.CombinedStreamRow(row.scope(), row.stream(), row.firstNumber(), row.minSourceNumber(), true));
         }
     }
 
@@ -124,6 +131,7 @@ final class CombinedStreamManager {
         long number = state.firstNumber(stream);
         Row.CombinedStreamRow row = of(stream, state);
         if (row != null) {
+            number = Math.max(number, row.minSourceNumber());
             int slot = Slots.of(targetOf(stream, row));
             String prefix = stream.toString() + '/';
             // The slot ignores the epoch.
@@ -151,6 +159,39 @@ final class CombinedStreamManager {
                 : creation;
     }
 
+    /** Returns the command that opens a mirrored segment to all writers, and makes it part of its scope's combination, if any. */
+    static SegmentCommand release(StreamName stream, String segment, UUID mirror, StreamsState state) {
+        Row.CombinedStreamRow row = of(stream, state);
+        return row == null
+                ? new SegmentCommand.Release(segment, mirror)
+                : new SegmentCommand.ReleaseCombined(
+                        segment, mirror, stream.equals(row.name()) ? null : targetOf(stream, row));
+    }
+
+    /**
+     * Checks that a mirrored stream can be released.
+     *
+     * @throws IllegalArgumentException if its events could not be copied to the scope's combined stream
+     */
+    static void checkRelease(StreamData stream, StreamsState state) {
+        StreamName name = stream.name();
+        Row.CombinedStreamRow row = of(name, state);
+        Row.MirroredScopeRow awaited = Objects.requireNonNull(state.scope(name.scope())).mirrored;
+        if (awaited != null && awaited.combined() != null && name.isUserStream()) {
+            throw new IllegalArgumentException(
+                    "its scope must be released first; use the mirror command of this version");
+        }
+        List<SegmentRange> segments = stream.current().segments();
+        if (row != null
+                && !row.name().equals(name)
+                && (segments.size() != 1
+                        || Slots.of(SegmentNames.segment(name, segments.get(0).id()))
+                                != Slots.of(targetOf(name, row)))) {
+            throw new IllegalArgumentException("it is not a source of the combined stream " + row.name()
+                    + "; it stays readable, so save its events before you delete the scope");
+        }
+    }
+
     /** Rejects a client command that would make a combined stream incomplete. Returns false if the command may proceed. */
     static boolean rejectIfCombined(StreamCommand command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         Row.CombinedStreamRow row =
@@ -168,8 +209,8 @@ final class CombinedStreamManager {
                         && stream != null
                         && !update.configuration().scaling().equals(stream.configuration.scaling()))) {
             problem = "cannot scale; keep its scaling policy, or use another scope";
-        } else if (command instanceof StreamCommand.MirrorStream
-                || (command instanceof StreamCommand.CreateStream && stream == null)) {
+        } else if (stream == null
+                && (command instanceof StreamCommand.MirrorStream || command instanceof StreamCommand.CreateStream)) {
             problem = "can be created only by an append; write to it, or create it in another scope";
         }
         if (problem != null) {

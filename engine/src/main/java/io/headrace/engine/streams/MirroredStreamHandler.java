@@ -80,7 +80,10 @@ final class MirroredStreamHandler implements Workflow {
                 RecordWatermark.class,
                 (command, stream, step, replyTo, c) -> recordWatermark(stream, step, replyTo, c));
         register(Seal.class, (command, stream, step, replyTo, c) -> seal(command, stream, replyTo, c));
-        register(Release.class, (command, stream, step, replyTo, c) -> begin(command, new ReleaseStream(), replyTo, c));
+        register(Release.class, (command, stream, step, replyTo, c) -> {
+            CombinedStreamManager.checkRelease(stream, c.state());
+            begin(command, new ReleaseStream(), replyTo, c);
+        });
         steps.check();
     }
 
@@ -361,8 +364,8 @@ final class MirroredStreamHandler implements Workflow {
             calls.add(WorkflowCalls.truncate(stream, skip.segmentId(), skip.offset()));
         } else if (stream.work instanceof ReleaseStream) {
             for (SegmentRange segment : stream.current().segments()) {
-                calls.add(new Call.ToSegment(
-                        new SegmentCommand.Release(SegmentNames.segment(name, segment.id()), stream.mirror)));
+                calls.add(new Call.ToSegment(CombinedStreamManager.release(
+                        name, SegmentNames.segment(name, segment.id()), stream.mirror, c.state())));
             }
             if (!name.isMark()) {
                 calls.add(WorkflowCalls.to(
@@ -388,6 +391,7 @@ final class MirroredStreamHandler implements Workflow {
             c.put(stream.row.with(StreamState.ACTIVE));
         } else if (stream.work instanceof ReleaseStream && stream.mirror != null) {
             c.remove(new MirrorRow(stream.name(), stream.mirror));
+            CombinedStreamManager.onCreated(stream.name(), c);
         }
         c.end(subject);
         c.notifyWaiters(subject, Event.SKIPPED, state(stream));

@@ -381,13 +381,28 @@ sealed interface Row {
      * A scope's combined stream; see {@link CombinedStreamManager}. It is removed when the stream is sealed.
      *
      * @param firstNumber the number of the stream's first segment
+     * @param minSourceNumber the lowest segment number of a new source
      * @param isCreated whether its segments exist, so that other streams may be created
      */
     @TypeId(33)
-    record CombinedStreamRow(String scope, CombinedStream stream, int firstNumber, boolean isCreated)
+    record CombinedStreamRow(
+            String scope, CombinedStream stream, int firstNumber, int minSourceNumber, boolean isCreated)
             implements Row, InScope {
         StreamName name() {
             return new StreamName(scope, stream.name());
+        }
+    }
+
+    /** The settings that a mirror has copied from its source. They take effect with its release; see {@link MirroredScopeHandler}. */
+    @TypeId(34)
+    record MirroredScopeRow(
+            String scope,
+            UUID mirror,
+            ScopeConfiguration configuration,
+            @Nullable CombinedStream combined) implements Row, InScope {
+        /** A row without settings is stored only to record that a release has discarded them. */
+        boolean hasSettings() {
+            return combined != null || !configuration.equals(ScopeConfiguration.DEFAULT);
         }
     }
 

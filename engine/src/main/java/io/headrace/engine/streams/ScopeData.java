@@ -15,6 +15,7 @@ final class ScopeData {
     ScopeRow row;
     Row.@Nullable ScopeConfigurationRow configurationRow;
     Row.@Nullable CombinedStreamRow combined;
+    Row.@Nullable MirroredScopeRow mirrored;
 
     /** The number of streams, including internal ones. */
     long allStreams;

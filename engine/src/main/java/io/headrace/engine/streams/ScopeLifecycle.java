@@ -175,7 +175,8 @@ final class ScopeLifecycle implements Workflow {
                     new StreamReply.ScopeDescription(
                             scope.configuration(),
                             scope.userStreams,
-                            scope.combined == null ? null : scope.combined.stream()));
+                            scope.combined == null ? null : scope.combined.stream(),
+                            MirroredScopeHandler.describe(scope)));
         }
     }
 

@@ -49,7 +49,9 @@ final class StreamCreation implements Workflow {
                     "reader group stream " + command.stream() + " must have one fixed segment, got " + scaling);
         } else if (scope == null || scope.row.removing()) {
             c.reply(replyTo, CreateStreamStatus.SCOPE_NOT_FOUND);
-        } else if (c.state().stream(command.stream()) != null || checkLimits(scope, command.stream(), replyTo, c)) {
+        } else if (c.state().stream(command.stream()) != null
+                || (!MirroredScopeHandler.rejectIfMirrored(scope, command.stream(), replyTo, c)
+                        && checkLimits(scope, command.stream(), replyTo, c))) {
             create(command.stream(), command.configuration(), replyTo, c);
         }
     }
@@ -100,7 +102,7 @@ final class StreamCreation implements Workflow {
             c.fail(
                     replyTo,
                     StreamReply.Code.INTERNAL,
-                    "the combined stream of scope " + name.scope() + " is being created; retry");
+                    "the combined stream of scope " + name.scope() + " is being created or released; retry");
         } else {
             create(new StreamCommand.CreateStream(name, configuration), replyTo, c);
             if (settings.deleteEmptyMillis() > 0 && c.state().stream(name) != null) {

@@ -206,6 +206,8 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         commands.put(StreamCommand.CheckScopeExists.class, scopes::exists);
         commands.put(StreamCommand.ConfigureScope.class, scopes::configure);
         commands.put(StreamCommand.ConfigureCombinedScope.class, CombinedStreamManager::configure);
+        commands.put(StreamCommand.MirrorScope.class, MirroredScopeHandler::store);
+        commands.put(StreamCommand.ReleaseScope.class, MirroredScopeHandler::release);
         commands.put(StreamCommand.DescribeScope.class, scopes::describe);
         commands.put(StreamCommand.ListScopes.class, scopes::list);
         commands.put(StreamCommand.ListStreams.class, scopes::listStreams);

@@ -153,6 +153,7 @@ final class StreamsState {
             scope.configurationRow = r;
         });
         register(Row.CombinedStreamRow.class, r -> setCombined(r.scope(), r), r -> setCombined(r.scope(), null));
+        register(Row.MirroredScopeRow.class, r -> setMirrored(r.scope(), r), r -> setMirrored(r.scope(), null));
         register(WorkRow.class, r -> setWork(r.subject(), r.work()), r -> setWork(r.subject(), null));
         register(CompletedRow.class, completed::put, completed::remove);
         register(CounterRow.class, r -> nextTransaction = r.next());
@@ -274,6 +275,12 @@ final class StreamsState {
         scope.combined = row;
     }
 
+    private void setMirrored(String name, Row.@Nullable MirroredScopeRow row) {
+        ScopeData scope = requireScope(name);
+        usage.subtract(scope.mirrored);
+        scope.mirrored = row;
+    }
+
     private void putSubscriber(SubscriberRow row) {
         usage.subtract(
                 subscribers.computeIfAbsent(row.name(), name -> new TreeMap<>()).put(row.subscriber(), row));
@@ -334,6 +341,9 @@ final class StreamsState {
         }
         if (scope.combined != null) {
             consumer.accept(scope.combined);
+        }
+        if (scope.mirrored != null) {
+            consumer.accept(scope.mirrored);
         }
     }
 

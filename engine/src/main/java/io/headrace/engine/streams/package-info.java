@@ -21,7 +21,8 @@
  * step and selects the next step. {@code WorkflowRunner} sends the calls and retries them until they take effect. Callers
  * wait in {@code WaiterRegistry}.
  *
- * <p><b>Combined streams</b> receive a copy of each event in their scope; see {@code CombinedStreamManager}.
+ * <p><b>Combined streams</b> receive a copy of each event in their scope; see {@code CombinedStreamManager} and, for a
+ * mirror's target, {@code MirroredScopeHandler}.
  *
  * <p><b>Auto-scaling.</b> The owner of a segment with a scaling policy measures the write rate and reports it every two
  * minutes. {@code ScaleRule} is a pure function that maps the current segments, policy, cold markers, load and time to

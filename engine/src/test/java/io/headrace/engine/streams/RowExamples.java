@@ -131,7 +131,8 @@ final class RowExamples {
                 new Row.DueRow(STREAM, 1012),
                 new Row.DeferredMarkRow(STREAM),
                 new Row.EmptySinceRow(STREAM, 1013),
-                new Row.CombinedStreamRow("s", new CombinedStream("all", 4), 7, true),
+                new Row.CombinedStreamRow("s", new CombinedStream("all", 4), 7, 8, true),
+                new Row.MirroredScopeRow("s", new UUID(1, 2), ScopeConfiguration.DEFAULT, new CombinedStream("all", 4)),
                 new Row.ScopeConfigurationRow("s", new ScopeConfiguration(RICH, 1014, 100)),
                 new CallerRow(1000, 3, 4, new Progress(0x0102030405060708L, List.of(6L, 7L))),
                 new MarkRow(

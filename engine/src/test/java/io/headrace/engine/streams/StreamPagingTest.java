@@ -65,7 +65,7 @@ class StreamPagingTest {
         assertThat(rig.machine.state().cache.size()).isZero();
         assertThat(StreamsFixtures.current(rig, stream(123))).containsExactly("0@0");
         assertThat(rig.execute(new StreamCommand.DescribeScope("s")))
-                .isEqualTo(new StreamReply.ScopeDescription(ScopeConfiguration.DEFAULT, 500, null));
+                .isEqualTo(new StreamReply.ScopeDescription(ScopeConfiguration.DEFAULT, 500, null, null));
         assertThat(rig.execute(new StreamCommand.DeleteScope("s"))).isEqualTo(DeleteScopeStatus.SCOPE_NOT_EMPTY);
         assertThat(rig.execute(new StreamCommand.DeleteScopeRecursive("s"))).isEqualTo(DeleteScopeStatus.SUCCESS);
         assertThat(rig.store.segments).isEmpty();

@@ -100,10 +100,10 @@ final class RebuildPlan implements AutoCloseable {
         }
         inventories.stream()
                 .flatMap(inventory -> inventory.combinedStreams().stream())
-                .forEach(
-                        stream -> report.addFinding(
-                                stream.toString(),
-                                "this combined stream and its sources are recovered separately, so their latest events may differ"));
+                .forEach(stream -> report.addFinding(
+                        stream.toString(),
+                        "this combined stream and its sources are recovered separately; to list the events in which they differ,"
+                                + " start the server and run \"headrace scope verify " + stream.scope() + '"'));
         segments.forEach(SegmentsRebuild::finish);
         report.print(out);
     }

@@ -43,6 +43,7 @@ import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.ListCompletedTxnRequest;
 import io.headrace.codecs.control.ListOpenTxnRequest;
 import io.headrace.codecs.control.MirrorLags;
+import io.headrace.codecs.control.MirrorScopeStep;
 import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.MirroredTableRequest;
@@ -182,6 +183,7 @@ final class ProcedureActions {
             entry("listSubscribers", StreamInfo.class, request -> on(LIST_SUBSCRIBERS, request)),
             entry("updateSubscriberStreamCut", SubscriberStreamCut.class, ProcedureActions::releaseData),
             entry("mirrorStream", MirrorStep.class, request -> on(MIRROR_STREAM, request.getStreamInfo())),
+            entry("mirrorScope", MirrorScopeStep.class, request -> ADMINISTER.onServer()),
             entry("mirrorSegment", MirrorSegmentStep.class, ProcedureActions::mirrorSegment),
             entry("createMirroredTable", MirroredTableRequest.class, ProcedureActions::createMirroredTable),
             entry("listTableSegments", TableSegmentsRequest.class, request -> READ_SCOPE.on(request.getScope())),

@@ -8,6 +8,8 @@ import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.DeleteScopeStatus;
 import io.headrace.codecs.control.DescribeScopeResponse;
 import io.headrace.codecs.control.ExistsResponse;
+import io.headrace.codecs.control.MirrorScopeResponse;
+import io.headrace.codecs.control.MirrorScopeStep;
 import io.headrace.codecs.control.ScopeConfig;
 import io.headrace.codecs.control.ScopeConfigured;
 import io.headrace.codecs.control.ScopeInfo;
@@ -24,6 +26,8 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Procedures for scopes and their contents. */
 final class ScopeProcedures {
@@ -82,6 +86,16 @@ final class ScopeProcedures {
                                 .build()),
                 command(
                         target,
+                        "mirrorScope",
+                        MirrorScopeStep.getDefaultInstance(),
+                        MirrorScopeResponse.getDefaultInstance(),
+                        ScopeProcedures::toCommand,
+                        StreamReply.ScopeMirrored.class,
+                        (request, reply) -> MirrorScopeResponse.newBuilder()
+                                .setLacksCombinedStream(reply.lacksCombinedStream())
+                                .build()),
+                command(
+                        target,
                         "describeScope",
                         scope,
                         DescribeScopeResponse.getDefaultInstance(),
@@ -132,23 +146,47 @@ final class ScopeProcedures {
     }
 
     private static StreamCommand toCommand(ScopeConfig request) {
-        return StreamCommand.configureScope(
-                request.getScope(),
-                new ScopeConfiguration(
-                        request.hasCreateOnAppend() ? FromProto.configuration(request.getCreateOnAppend()) : null,
-                        request.getDeleteEmptyMillis(),
-                        request.getMaxStreams()),
-                request.hasCombinedStream()
-                        ? new CombinedStream(
-                                request.getCombinedStream().getName(),
-                                request.getCombinedStream().getSegments())
-                        : null);
+        return StreamCommand.configureScope(request.getScope(), settingsOf(request), combinedStreamOf(request));
+    }
+
+    private static StreamCommand toCommand(MirrorScopeStep request) {
+        ScopeConfig config = request.getConfig();
+        UUID mirror = MirrorProcedures.parseId(request.getMirror());
+        return request.getRelease()
+                ? new StreamCommand.ReleaseScope(config.getScope(), mirror)
+                : new StreamCommand.MirrorScope(
+                        config.getScope(), mirror, settingsOf(config), combinedStreamOf(config));
+    }
+
+    private static ScopeConfiguration settingsOf(ScopeConfig config) {
+        return new ScopeConfiguration(
+                config.hasCreateOnAppend() ? FromProto.configuration(config.getCreateOnAppend()) : null,
+                config.getDeleteEmptyMillis(),
+                config.getMaxStreams());
+    }
+
+    private static @Nullable CombinedStream combinedStreamOf(ScopeConfig config) {
+        return config.hasCombinedStream()
+                ? new CombinedStream(
+                        config.getCombinedStream().getName(),
+                        config.getCombinedStream().getSegments())
+                : null;
     }
 
     private static DescribeScopeResponse toDescription(ScopeInfo request, StreamReply.ScopeDescription reply) {
-        ScopeConfiguration settings = reply.configuration();
+        DescribeScopeResponse.Builder response = DescribeScopeResponse.newBuilder()
+                .setConfig(toProto(request.getScope(), reply.configuration(), reply.combined()))
+                .setStreams(reply.streams());
+        StreamReply.MirroredSettings mirrored = reply.mirrored();
+        if (mirrored != null) {
+            response.setMirrored(toProto(request.getScope(), mirrored.configuration(), mirrored.combined()));
+        }
+        return response.build();
+    }
+
+    private static ScopeConfig toProto(String scope, ScopeConfiguration settings, @Nullable CombinedStream combined) {
         ScopeConfig.Builder config = ScopeConfig.newBuilder()
-                .setScope(request.getScope())
+                .setScope(scope)
                 .setDeleteEmptyMillis(settings.deleteEmptyMillis())
                 .setMaxStreams(settings.maxStreams());
         StreamConfiguration streams = settings.createOnAppend();
@@ -156,13 +194,9 @@ final class ScopeProcedures {
             config.setCreateOnAppend(ToProto.configuration(new StreamName("", ""), streams).toBuilder()
                     .clearStreamInfo());
         }
-        CombinedStream combined = reply.combined();
         if (combined != null) {
             config.getCombinedStreamBuilder().setName(combined.name()).setSegments(combined.segments());
         }
-        return DescribeScopeResponse.newBuilder()
-                .setConfig(config)
-                .setStreams(reply.streams())
-                .build();
+        return config.build();
     }
 }

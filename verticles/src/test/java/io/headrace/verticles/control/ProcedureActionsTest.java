@@ -27,7 +27,7 @@ final class ProcedureActionsTest {
             "READ_UPDATE on prn::/",
             """
             createScope deleteScope deleteScopeRecursive mirrorStream getMirror noteMirrorLags mirrorReaderGroup listProblems
-            mirrorSegment createMirroredTable configureScope
+            mirrorScope mirrorSegment createMirroredTable configureScope
             """,
             "READ on prn::/scope:s",
             """

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror.archive;
 
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
@@ -36,6 +37,9 @@ final class ArchiveManifest {
 
     /** The IDs that the scopes have on the source, where known. */
     final Map<String, UUID> scopeIds = new TreeMap<>();
+
+    /** The settings of the scopes, unless they are the defaults. */
+    final Map<String, ScopeConfiguration> scopeSettings = new TreeMap<>();
 
     ArchiveManifest(UUID mirror) {
         this.mirror = mirror;

@@ -4,6 +4,7 @@ package io.headrace.mirror.archive;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
@@ -79,6 +80,11 @@ public final class ArchiveSource implements MirrorSource {
         return contents.scopes.contains(scope)
                 ? Future.succeededFuture(Optional.ofNullable(contents.scopeIds.get(scope)))
                 : scopeNotFound(scope);
+    }
+
+    @Override
+    public Future<ScopeConfiguration> settings(String scope) {
+        return Future.succeededFuture(contents.scopeSettings.getOrDefault(scope, ScopeConfiguration.defaults()));
     }
 
     @Override

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
@@ -106,6 +107,14 @@ public final class ArchiveTarget implements MirrorTarget {
     @Override
     public Future<Void> createScope(String scope) {
         isChanged |= contents.scopes.add(scope);
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> configureScope(String scope, ScopeConfiguration settings) {
+        isChanged |= settings.equals(ScopeConfiguration.defaults())
+                ? contents.scopeSettings.remove(scope) != null
+                : !settings.equals(contents.scopeSettings.put(scope, settings));
         return Future.succeededFuture();
     }
 

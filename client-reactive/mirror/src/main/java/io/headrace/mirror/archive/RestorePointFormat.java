@@ -53,6 +53,8 @@ final class RestorePointFormat {
                 .addAllScopes(contents.scopes)
                 .addAllIncomplete(contents.incomplete);
         contents.scopeIds.forEach((scope, id) -> point.putScopeIds(scope, id.toString()));
+        contents.scopeSettings.forEach(
+                (scope, settings) -> point.addScopeSettings(ControllerMessages.toProto(scope, settings)));
         contents.streams.forEach((name, stream) -> point.addStreams(toProto(name, stream)));
         contents.groups.forEach((name, group) ->
                 point.addGroups(ControllerMessages.toProto(name.scope(), Names.groupOf(name.name()), group)));
@@ -163,6 +165,8 @@ final class RestorePointFormat {
         ArchiveManifest contents = new ArchiveManifest(UUID.fromString(point.getMirror()));
         contents.scopes.addAll(point.getScopesList());
         point.getScopeIdsMap().forEach((scope, id) -> contents.scopeIds.put(scope, UUID.fromString(id)));
+        point.getScopeSettingsList()
+                .forEach(config -> contents.scopeSettings.put(config.getScope(), ControllerMessages.fromProto(config)));
         for (ArchivedStream stream : point.getStreamsList()) {
             StreamInfo info = stream.getBegin().getConfiguration().getStreamInfo();
             contents.streams.put(new StreamName(info.getScope(), info.getStream()), fromProto(stream));

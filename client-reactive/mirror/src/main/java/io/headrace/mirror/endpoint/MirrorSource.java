@@ -2,6 +2,7 @@
 package io.headrace.mirror.endpoint;
 
 import io.headrace.client.NotFoundException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
@@ -28,6 +29,9 @@ public interface MirrorSource {
 
     /** Returns the ID that distinguishes a scope from others of the same name, or empty if the source has none. */
     Future<Optional<UUID>> scopeId(String scope);
+
+    /** Returns a scope's settings, which are the defaults if the source has none. */
+    Future<ScopeConfiguration> settings(String scope);
 
     /** Returns the names of all streams in a scope, including internal streams. */
     Future<List<String>> streams(String scope);

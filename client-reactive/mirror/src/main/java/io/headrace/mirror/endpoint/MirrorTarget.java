@@ -2,6 +2,7 @@
 package io.headrace.mirror.endpoint;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.TableConfiguration;
@@ -26,6 +27,17 @@ public interface MirrorTarget {
     MirrorSource contents();
 
     Future<Void> createScope(String scope);
+
+    /** Stores the source's settings of a scope. On a server, they take effect with {@link #releaseScope}. */
+    Future<Void> configureScope(String scope, ScopeConfiguration settings);
+
+    /**
+     * Applies the stored settings. It must precede the release of the scope's streams. Returns false if the settings were
+     * discarded instead, because their combined stream has not been copied.
+     */
+    default Future<Boolean> releaseScope(String scope) {
+        return Future.succeededFuture(true);
+    }
 
     /** Returns the {@linkplain MirrorSource#scopeId ID} of the scope from which a scope was copied, if it is known. */
     Optional<UUID> origin(String scope);

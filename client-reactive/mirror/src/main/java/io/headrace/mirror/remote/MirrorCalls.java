@@ -6,6 +6,7 @@ import static io.headrace.client.internal.control.StreamMetadataCalls.toProto;
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -16,6 +17,7 @@ import io.headrace.client.internal.control.AdminCalls;
 import io.headrace.client.internal.control.ControllerRpcClient;
 import io.headrace.client.internal.control.GroupCalls;
 import io.headrace.client.internal.control.GrpcStatusMapper;
+import io.headrace.client.internal.control.ScopeCalls;
 import io.headrace.client.internal.control.StreamConfigConverter;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.control.TableCalls;
@@ -26,6 +28,8 @@ import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorLag;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import io.headrace.codecs.control.MirrorScopeResponse;
+import io.headrace.codecs.control.MirrorScopeStep;
 import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorState;
@@ -70,6 +74,35 @@ public final class MirrorCalls {
     public MirrorCalls(ControllerRpcClient controller, UUID mirror) {
         this.controller = controller;
         this.mirror = mirror;
+    }
+
+    /** See {@link MirrorTarget#configureScope}. */
+    public Future<Void> configureScope(String scope, ScopeConfiguration settings) {
+        return execute(scope, settings, false).mapEmpty();
+    }
+
+    /** See {@link MirrorTarget#releaseScope}. */
+    public Future<Boolean> releaseScope(String scope) {
+        return execute(scope, ScopeConfiguration.defaults(), true).map(response -> !response.getLacksCombinedStream());
+    }
+
+    private Future<MirrorScopeResponse> execute(String scope, ScopeConfiguration settings, boolean isRelease) {
+        MirrorScopeStep step = MirrorScopeStep.newBuilder()
+                .setMirror(mirror.toString())
+                .setConfig(ScopeCalls.toProto(scope, settings))
+                .setRelease(isRelease)
+                .build();
+        return controller
+                .call("mirrorScope", step, MirrorScopeResponse.getDefaultInstance())
+                .recover(cause -> {
+                    if (!GrpcStatusMapper.isUnimplemented(cause)) {
+                        return Future.failedFuture(cause);
+                    }
+                    return settings.equals(ScopeConfiguration.defaults())
+                            ? Future.succeededFuture(MirrorScopeResponse.getDefaultInstance())
+                            : Future.failedFuture(new RejectedException("the target cannot store the settings of scope "
+                                    + scope + "; upgrade it to Headrace 0.5.0"));
+                });
     }
 
     /**

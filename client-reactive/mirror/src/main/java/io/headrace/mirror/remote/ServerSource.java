@@ -4,6 +4,7 @@ package io.headrace.mirror.remote;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamIdentity;
@@ -92,6 +93,11 @@ public final class ServerSource implements MirrorSource {
                         cause instanceof NotFoundException
                                 ? new NotFoundException(cause.getMessage() + " on the source")
                                 : cause));
+    }
+
+    @Override
+    public Future<ScopeConfiguration> settings(String scope) {
+        return scopes.settings(scope);
     }
 
     @Override

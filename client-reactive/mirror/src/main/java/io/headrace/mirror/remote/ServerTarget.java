@@ -3,6 +3,7 @@ package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -82,6 +83,16 @@ public final class ServerTarget implements MirrorTarget {
     @Override
     public Future<Void> createScope(String scope) {
         return scopes.create(scope).mapEmpty();
+    }
+
+    @Override
+    public Future<Void> configureScope(String scope, ScopeConfiguration settings) {
+        return calls.configureScope(scope, settings);
+    }
+
+    @Override
+    public Future<Boolean> releaseScope(String scope) {
+        return calls.releaseScope(scope);
     }
 
     @Override

@@ -65,18 +65,23 @@ public final class ScopeCalls {
                 });
     }
 
-    public Future<Void> configure(String scope, ScopeConfiguration settings) {
-        ScopeConfig.Builder request = ScopeConfig.newBuilder()
+    public static ScopeConfig toProto(String scope, ScopeConfiguration settings) {
+        ScopeConfig.Builder config = ScopeConfig.newBuilder()
                 .setScope(scope)
                 .setDeleteEmptyMillis(settings.deleteEmptyAfter().toMillis())
                 .setMaxStreams(settings.maxStreams());
         settings.createOnAppend()
-                .ifPresent(streams -> request.setCreateOnAppend(StreamConfigConverter.toBuilder(streams)));
-        settings.combinedStream().ifPresent(stream -> request.getCombinedStreamBuilder()
-                .setName(stream.name())
-                .setSegments(stream.segments()));
+                .ifPresent(streams -> config.setCreateOnAppend(StreamConfigConverter.toBuilder(streams)));
+        settings.combinedStream()
+                .ifPresent(stream ->
+                        config.getCombinedStreamBuilder().setName(stream.name()).setSegments(stream.segments()));
+        return config.build();
+    }
+
+    public Future<Void> configure(String scope, ScopeConfiguration settings) {
+        ScopeConfig request = toProto(scope, settings);
         return controller
-                .call("configureScope", request.build(), ScopeConfigured.getDefaultInstance())
+                .call("configureScope", request, ScopeConfigured.getDefaultInstance())
                 .recover(cause -> translate(cause, scope))
                 .compose(reply -> reply.getHasCombinedStream() == request.hasCombinedStream()
                         ? Future.succeededFuture()
@@ -92,7 +97,17 @@ public final class ScopeCalls {
                 .map(reply -> new ScopeDescription(fromProto(reply.getConfig()), reply.getStreams()));
     }
 
-    private static ScopeConfiguration fromProto(ScopeConfig config) {
+    /** Returns a scope's settings, preferring those that await a mirror's release. They are the defaults if the server has none. */
+    public Future<ScopeConfiguration> settings(String scope) {
+        return controller
+                .call("describeScope", info(scope), DescribeScopeResponse.getDefaultInstance())
+                .map(reply -> fromProto(reply.hasMirrored() ? reply.getMirrored() : reply.getConfig()))
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
+                        ? Future.succeededFuture(ScopeConfiguration.defaults())
+                        : translate(cause, scope));
+    }
+
+    public static ScopeConfiguration fromProto(ScopeConfig config) {
         return new ScopeConfiguration(
                 config.hasCreateOnAppend()
                         ? Optional.of(StreamConfigConverter.fromProto(config.getCreateOnAppend()))

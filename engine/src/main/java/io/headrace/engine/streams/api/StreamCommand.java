@@ -71,6 +71,19 @@ public sealed interface StreamCommand {
                         new StreamName(scope, combined.name()), combined.segments(), configuration);
     }
 
+    /**
+     * Stores the settings of a mirror's source scope until {@link ReleaseScope}. Reply: {@link StreamReply.ScopeMirrored}. Fails with
+     * FAILED_PRECONDITION if a combined stream would lack the events of streams that the scope already has.
+     */
+    record MirrorScope(
+            String scope,
+            UUID mirror,
+            ScopeConfiguration configuration,
+            @Nullable CombinedStream combined) implements StreamCommand {}
+
+    /** Applies the settings that a mirror has stored, if any. It must precede the release of the streams. Reply: {@link StreamReply.ScopeMirrored}. */
+    record ReleaseScope(String scope, UUID mirror) implements StreamCommand {}
+
     /** Gets a scope's settings. Reply: {@link StreamReply.ScopeDescription}. Fails with NOT_FOUND if it does not exist. */
     record DescribeScope(String scope) implements StreamCommand {}
 

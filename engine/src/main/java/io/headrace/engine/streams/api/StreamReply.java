@@ -64,11 +64,25 @@ public sealed interface StreamReply {
      *
      * @param streams the number of user streams
      * @param combined null if the scope has no combined stream
+     * @param mirrored null unless settings await a release
      */
     record ScopeDescription(
             ScopeConfiguration configuration,
             long streams,
-            @Nullable CombinedStream combined) implements StreamReply {}
+            @Nullable CombinedStream combined,
+            @Nullable MirroredSettings mirrored)
+            implements StreamReply {}
+
+    /** The settings that a mirror has copied, and that await its release. */
+    record MirroredSettings(
+            ScopeConfiguration configuration, @Nullable CombinedStream combined) {}
+
+    /**
+     * Confirms a mirror's step for a scope.
+     *
+     * @param lacksCombinedStream whether a release has discarded the settings, because the mirror has not copied their combined stream
+     */
+    record ScopeMirrored(boolean lacksCombinedStream) implements StreamReply {}
 
     enum ListStatus {
         SUCCESS,

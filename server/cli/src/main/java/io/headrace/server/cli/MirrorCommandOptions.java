@@ -16,6 +16,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -100,6 +101,11 @@ final class MirrorCommandOptions extends CommonOptions {
         } catch (StorageException | HeadraceException e) {
             throw CommandException.failed(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Returns the options for a client of the target, or empty if that is an archive. */
+    Optional<ClientOptions> targetServer() {
+        return resolveLocation(to) instanceof Location.Server server ? Optional.of(server.options()) : Optional.empty();
     }
 
     private Location resolveLocation(String text) {

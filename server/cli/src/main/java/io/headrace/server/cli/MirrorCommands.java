@@ -1,6 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import io.headrace.client.ClientOptions;
+import io.headrace.client.HeadraceClient;
+import io.headrace.client.HeadraceException;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
 import io.headrace.mirror.BoundedFanOut;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -167,7 +171,28 @@ final class MirrorCommands implements Callable<Integer> {
                                     .with("scopes", String.join(",", options.scopes))
                                     .with("released", true),
                             options.to + " now accepts writes to " + String.join(", ", options.scopes));
+            // A regular release from a server has verified that the target has all events.
+            if (sourceLost || options.usesArchive()) {
+                options.targetServer().ifPresent(target -> reportCombinedStreams(target, options));
+            }
         });
+    }
+
+    private static void reportCombinedStreams(ClientOptions target, MirrorCommandOptions options) {
+        Consumer<Object> warn = warning -> options.console().note("headrace: warning: " + warning);
+        try (HeadraceClient client = HeadraceClient.connect(target.withLoops(1))) {
+            for (String scope : options.scopes) {
+                try {
+                    CombinedStreamVerifier.verify(client, scope).ifPresent(result -> {
+                        result.differences().forEach(warn);
+                        result.notes(scope).forEach(warn);
+                    });
+                } catch (HeadraceException e) {
+                    warn.accept("cannot compare a combined stream with its sources: " + e.getMessage()
+                            + "; run: headrace scope verify " + scope);
+                }
+            }
+        }
     }
 
     @Command(

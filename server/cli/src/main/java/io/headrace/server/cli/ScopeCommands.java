@@ -10,6 +10,7 @@ import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.OutputRow;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -97,6 +98,42 @@ final class ScopeCommands {
                     .printResult(
                             ScopeConfigOptions.addTo(new OutputRow().with("scope", scope), next),
                             "updated scope " + scope);
+        });
+    }
+
+    @Command(
+            name = "verify",
+            description = {
+                "Lists the events in which a scope's combined stream differs from its other streams, as after a rebuild.",
+                "Reads the whole combined stream. Exits with status 1 if there are differences."
+            })
+    static void verify(
+            @Mixin ServerOptions connection,
+            @Parameters(paramLabel = "SCOPE") String scope,
+            @Option(
+                            names = {"-a", "--all"},
+                            description = "Also lists copies whose stream was deleted or lost.")
+                    boolean all)
+            throws InterruptedException {
+        connection.run(CommandSubject.scope(scope), session -> {
+            CombinedStreamVerifier.Result result = CombinedStreamVerifier.verify(session.client(), scope)
+                    .orElseThrow(() -> CommandException.failed("scope " + scope + " has no combined stream to verify"));
+            session.printer()
+                    .list(
+                            Stream.concat(
+                                            result.differences().stream(),
+                                            all ? result.absent().stream() : Stream.empty())
+                                    .map(difference -> new OutputRow()
+                                            .with("segment", difference.segment())
+                                            .with("from", difference.from())
+                                            .with("to", difference.to())
+                                            .with("difference", difference.kind().description))
+                                    .toList(),
+                            "the combined stream agrees with its sources (" + result.copies() + " events)");
+            result.notes(scope).forEach(session.console()::note);
+            if (!result.differences().isEmpty()) {
+                throw CommandException.failed("the combined stream of scope " + scope + " differs from its sources");
+            }
         });
     }
 
