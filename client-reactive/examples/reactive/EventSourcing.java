@@ -1,4 +1,5 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+import io.headrace.client.EventStore;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.PositionConflictException;
 import io.headrace.client.ScopeConfiguration;
@@ -12,15 +13,15 @@ import java.util.List;
 
 public class EventSourcing {
     /** Replays an account, and appends a withdrawal only if nothing has changed since. */
-    static Single<String> withdraw(HeadraceClient client, StreamName account, int amount) {
-        return client.administration().tail(account)
-                .flatMap(end -> client.reader(account, Serializers.utf8()).until(end).events()
-                        .reduce(0, (balance, event) -> balance + Integer.parseInt(event.value()))
-                        .flatMap(balance -> balance < amount
-                                ? Single.just("declined, balance " + balance)
-                                : client.writer(account, Serializers.utf8())
-                                        .writeAt(end, List.of(StreamRecord.of("-" + amount)))
-                                        .map(next -> "approved, balance " + (balance - amount))))
+    static Single<String> withdraw(EventStore<String> accounts, StreamName account, int amount) {
+        return accounts.read(account)
+                .flatMap(read -> {
+                    int balance = read.events().stream().mapToInt(event -> Integer.parseInt(event.value())).sum();
+                    return balance < amount
+                            ? Single.just("declined, balance " + balance)
+                            : accounts.appendAfter(read, List.of(StreamRecord.of("-" + amount)))
+                                    .map(next -> "approved, balance " + (balance - amount));
+                })
                 .retry(cause -> cause instanceof PositionConflictException);
     }
 
@@ -29,10 +30,11 @@ public class EventSourcing {
         StreamName account = StreamName.of("bank/account-" + System.currentTimeMillis());
         var settings = ScopeConfiguration.defaults().withCreateOnAppend(StreamConfiguration.fixed(1));
         try (HeadraceClient client = HeadraceClient.connect(controller)) {
+            EventStore<String> accounts = client.eventStore(Serializers.utf8());
             client.administration().createScope("bank").ignoreElement()
                     .andThen(client.administration().configureScope("bank", settings))
-                    .andThen(client.writer(account, Serializers.utf8()).writeFirst(List.of(StreamRecord.of("+100"))))
-                    .flatMapPublisher(opened -> withdraw(client, account, 70).mergeWith(withdraw(client, account, 70)))
+                    .andThen(accounts.appendFirst(account, List.of(StreamRecord.of("+100"))))
+                    .flatMapPublisher(opened -> withdraw(accounts, account, 70).mergeWith(withdraw(accounts, account, 70)))
                     .sorted()
                     .blockingForEach(System.out::println);
         }

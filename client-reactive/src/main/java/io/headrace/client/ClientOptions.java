@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.spi.LocalController;
 import io.vertx.core.tracing.TracingPolicy;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -29,6 +30,7 @@ public final class ClientOptions {
     private final Optional<Path> certificate;
     private final TracingPolicy tracing;
     private final UnaryOperator<InetSocketAddress> translator;
+    private final Optional<LocalController> local;
 
     private ClientOptions(
             List<URI> controllers,
@@ -38,7 +40,8 @@ public final class ClientOptions {
             Optional<Path> trust,
             Optional<Path> certificate,
             TracingPolicy tracing,
-            UnaryOperator<InetSocketAddress> translator) {
+            UnaryOperator<InetSocketAddress> translator,
+            Optional<LocalController> local) {
         if (controllers.isEmpty()) {
             throw new IllegalArgumentException("at least one controller address is required");
         }
@@ -63,6 +66,7 @@ public final class ClientOptions {
         this.certificate = certificate;
         this.tracing = tracing;
         this.translator = translator;
+        this.local = local;
     }
 
     /**
@@ -128,29 +132,48 @@ public final class ClientOptions {
                 Optional.empty(),
                 Optional.empty(),
                 TracingPolicy.PROPAGATE,
-                UnaryOperator.identity());
+                UnaryOperator.identity(),
+                Optional.empty());
     }
 
     /** Returns a copy with the given number of event loops, from 1 to 64. */
     public ClientOptions withLoops(int number) {
-        return new ClientOptions(controllers, number, deadline, credentials, trust, certificate, tracing, translator);
+        return new ClientOptions(
+                controllers, number, deadline, credentials, trust, certificate, tracing, translator, local);
     }
 
     /** Returns a copy with the given call deadline, which must be at least 1 ms. */
     public ClientOptions withDeadline(Duration newDeadline) {
-        return new ClientOptions(controllers, loops, newDeadline, credentials, trust, certificate, tracing, translator);
+        return new ClientOptions(
+                controllers, loops, newDeadline, credentials, trust, certificate, tracing, translator, local);
     }
 
     /** Returns a copy that authenticates with the given credentials. */
     public ClientOptions withCredentials(Credentials newCredentials) {
         return new ClientOptions(
-                controllers, loops, deadline, Optional.of(newCredentials), trust, certificate, tracing, translator);
+                controllers,
+                loops,
+                deadline,
+                Optional.of(newCredentials),
+                trust,
+                certificate,
+                tracing,
+                translator,
+                local);
     }
 
     /** Returns a copy that trusts the certificates in the given PEM file. */
     public ClientOptions withTrust(Path certificates) {
         return new ClientOptions(
-                controllers, loops, deadline, credentials, Optional.of(certificates), certificate, tracing, translator);
+                controllers,
+                loops,
+                deadline,
+                credentials,
+                Optional.of(certificates),
+                certificate,
+                tracing,
+                translator,
+                local);
     }
 
     /**
@@ -158,12 +181,13 @@ public final class ClientOptions {
      */
     public ClientOptions withCertificate(Path pemFile) {
         return new ClientOptions(
-                controllers, loops, deadline, credentials, trust, Optional.of(pemFile), tracing, translator);
+                controllers, loops, deadline, credentials, trust, Optional.of(pemFile), tracing, translator, local);
     }
 
     /** Returns a copy with the given tracing policy. The default is {@code PROPAGATE}. */
     public ClientOptions withTracing(TracingPolicy policy) {
-        return new ClientOptions(controllers, loops, deadline, credentials, trust, certificate, policy, translator);
+        return new ClientOptions(
+                controllers, loops, deadline, credentials, trust, certificate, policy, translator, local);
     }
 
     /**
@@ -175,12 +199,32 @@ public final class ClientOptions {
      *     Segment stores are translated for each connection, and controllers when the client is created.
      */
     public ClientOptions withAddressTranslator(UnaryOperator<InetSocketAddress> newTranslator) {
-        return new ClientOptions(controllers, loops, deadline, credentials, trust, certificate, tracing, newTranslator);
+        return new ClientOptions(
+                controllers, loops, deadline, credentials, trust, certificate, tracing, newTranslator, local);
     }
 
     /** Returns the function that maps an advertised address to the one to connect to; by default, the identity. */
     public UnaryOperator<InetSocketAddress> addressTranslator() {
         return translator;
+    }
+
+    /** Returns a copy for a client that runs inside a server. Applications do not need it. */
+    public ClientOptions withLocalController(LocalController controller) {
+        return new ClientOptions(
+                controllers,
+                loops,
+                deadline,
+                credentials,
+                trust,
+                certificate,
+                tracing,
+                translator,
+                Optional.of(controller));
+    }
+
+    /** Returns the controller in the client's own process, if there is one. */
+    public Optional<LocalController> localController() {
+        return local;
     }
 
     /** Returns whether connections use TLS. */

@@ -9,6 +9,7 @@ import io.headrace.client.internal.write.SingleWrite;
 import io.headrace.client.internal.write.StreamWriter;
 import io.headrace.client.internal.write.TransactionWriter;
 import io.headrace.client.internal.write.WriteSubscriber;
+import io.headrace.client.internal.write.WriterIdentity;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Instant;
@@ -53,6 +54,13 @@ import org.reactivestreams.Publisher;
  * then fail with {@link ClosedException}, as they do with {@code stopOnFailure}.
  */
 public final class EventWriter<T> {
+    /** The two kinds of writes can be in flight at the same time, so they cannot share an identity. */
+    record Identities(WriterIdentity unconditional, WriterIdentity conditional) {
+        static Identities create() {
+            return new Identities(new WriterIdentity(), new WriterIdentity());
+        }
+    }
+
     private final LoopResources resources;
     private final StreamName stream;
     private final WriterOptions options;
@@ -61,11 +69,20 @@ public final class EventWriter<T> {
     private final Serializer<T> serializer;
 
     EventWriter(LoopResources resources, StreamName stream, Serializer<T> serializer, WriterOptions options) {
+        this(resources, stream, serializer, options, Identities.create());
+    }
+
+    EventWriter(
+            LoopResources resources,
+            StreamName stream,
+            Serializer<T> serializer,
+            WriterOptions options,
+            Identities identities) {
         this.resources = resources;
         this.stream = stream;
         this.options = options;
-        this.writer = new StreamWriter(resources, stream, options);
-        this.conditional = new ConditionalEventWriter(resources, stream, options);
+        this.writer = new StreamWriter(resources, stream, options, identities.unconditional());
+        this.conditional = new ConditionalEventWriter(resources, stream, options, identities.conditional());
         this.serializer = serializer;
     }
 

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class HeadraceClient implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 35;
+    private static final long IDLE_WRITER_BYTES = 4 << 20;
 
     private final ClientLoopGroup loops;
     private final List<LoopResources> resources;
@@ -89,6 +90,22 @@ public final class HeadraceClient implements AutoCloseable {
         return new EventWriter<>(nextResources(), stream, serializer, options);
     }
 
+    /** Creates a store for many small streams, with default options and 4 MiB for idle writers. */
+    public <T> EventStore<T> eventStore(Serializer<T> serializer) {
+        return eventStore(serializer, WriterOptions.defaults(), IDLE_WRITER_BYTES);
+    }
+
+    /**
+     * Creates a store for many small streams.
+     *
+     * @param options the options of each stream's writer
+     * @param idleWriterBytes the heap for the writers of recently used streams, each of which takes about 3 KB
+     */
+    public <T> EventStore<T> eventStore(Serializer<T> serializer, WriterOptions options, long idleWriterBytes) {
+        WriterCache<T> writers = new WriterCache<>(this::nextResources, serializer, options, idleWriterBytes);
+        return new EventStore<>(this, serializer, writers, options.creator().orElse(null));
+    }
+
     /** Returns the API for managing a stream's transactions, including those started by other clients. */
     public StreamTransactions transactions(StreamName stream) {
         return new DefaultStreamTransactions(nextResources(), stream);
@@ -100,7 +117,8 @@ public final class HeadraceClient implements AutoCloseable {
      *
      * @param producer the stable producer name within the stream; may contain letters, digits, dots and hyphens.
      *     The stream keeps its number indefinitely. A leading underscore makes it ephemeral: such a name must not be used
-     *     more than 14 days after its first use, because duplicates may then go undetected
+     *     more than 14 days after its first use, because duplicates may then go undetected. Its writers open faster, but need not
+     *     fence each other, so they must all give the same number to the same event
      * @throws IllegalArgumentException if the producer name is invalid
      */
     public <T> NumberedWriter<T> numberedWriter(

@@ -120,6 +120,11 @@ public final class NumberedWriter<T> {
                         serialized -> writer.writeBatch(sequence, serialized));
     }
 
+    /** Emits the format of the stream. Like {@link #last}, it opens the writer, after which it needs no call to the server. */
+    public Single<StreamFormat> format() {
+        return resources.loop().single(writer::format);
+    }
+
     /** Returns the number of segments that events were last routed to, or 0 before the first. Each takes some memory. */
     public int segmentCount() {
         return writer.segmentCount();

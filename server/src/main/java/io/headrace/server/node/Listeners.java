@@ -5,6 +5,7 @@ import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.member.WorkerRouter;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.spi.LocalController;
 import io.headrace.codecs.node.Endpoint;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -106,6 +107,7 @@ public final class Listeners {
     private final Map<Setting<Optional<Endpoint>>, Integer> boundPorts = new HashMap<>();
 
     private LogoutStore logouts = LogoutStore.UNAVAILABLE;
+    private Optional<LocalController> localController = Optional.empty();
     private Optional<BooleanSupplier> brokenLinkCondition = Optional.empty();
 
     /** @param ports the pre-bound ports; the caller enables accepting on all of them except the HTTP port */
@@ -200,6 +202,7 @@ public final class Listeners {
                 security.access(),
                 security.tls());
         control.registerWith(owners);
+        localController = Optional.of(control.localController());
         deploy(vertx, Settings.CONTROLLER_PORT, () -> vertx.deployVerticle(control));
         boundPorts.put(Settings.ADVERTISED_CONTROLLER, control.port());
         return control;
@@ -217,8 +220,10 @@ public final class Listeners {
      * @param nodes returns the live nodes of the cluster
      */
     HeadraceClient createInternalClient(URI controller, Supplier<Collection<NodeInfo>> nodes) {
-        ClientOptions options =
-                ClientOptions.of(controller).withLoops(gateway.instances()).withDeadline(PeerLimits.CALL_TIMEOUT);
+        ClientOptions options = ClientOptions.of(controller)
+                .withLoops(gateway.instances())
+                .withDeadline(PeerLimits.CALL_TIMEOUT)
+                .withLocalController(localController.orElseThrow());
         if (!security.isBehindTlsProxy()) {
             options = options.withAddressTranslator(new InternalAddresses(config, boundPorts, nodes)::translate);
         }

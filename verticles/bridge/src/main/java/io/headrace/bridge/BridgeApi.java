@@ -157,7 +157,6 @@ final class BridgeApi {
         List.copyOf(members).forEach(member -> member.remove(stoppedError()));
         notifier.close();
         tableWatches.close();
-        publisher.close();
         producers.close();
     }
 

@@ -4,12 +4,15 @@ package io.headrace.verticles.control;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import io.headrace.bridge.flow.ConnectionOwner;
+import io.headrace.client.spi.LocalController;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
 import io.headrace.codecs.control.MirrorSegmentResponse;
 import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirroredTableRequest;
 import io.headrace.codecs.control.MirroredTableResponse;
+import io.headrace.codecs.control.OpenStreamRequest;
+import io.headrace.codecs.control.OpenedStream;
 import io.headrace.codecs.control.ProblemsRequest;
 import io.headrace.codecs.control.ProblemsResponse;
 import io.headrace.codecs.control.ScopesRequest;
@@ -109,6 +112,7 @@ public final class ControlVerticle extends VerticleBase {
     private final ListenerTls tls;
     private final Authorizer authorizer;
     private final DelegationTokenIssuer tokenIssuer;
+    private final OpenStreamHandler openStream;
     private final ControlConnectionManager connections;
     private final CallScheduler scheduler;
     private @Nullable TurnLimiter lookupTurns;
@@ -139,6 +143,7 @@ public final class ControlVerticle extends VerticleBase {
         this.tls = tls;
         this.authorizer = new Authorizer(access, denial -> log.warn("{}", denial));
         this.tokenIssuer = new DelegationTokenIssuer(authorizer);
+        this.openStream = new OpenStreamHandler(streams, directory, access, authorizer);
         this.scheduler = new CallScheduler(options.callBytes());
         this.connections = new ControlConnectionManager(options, scheduler);
     }
@@ -148,6 +153,11 @@ public final class ControlVerticle extends VerticleBase {
         owners.register(quotas);
         scheduler.registerWith(owners);
         connections.registerWith(owners);
+    }
+
+    /** Returns the access for the node's own client. */
+    public LocalController localController() {
+        return openStream;
     }
 
     public ControlCounters counters() {
@@ -260,6 +270,8 @@ public final class ControlVerticle extends VerticleBase {
                         .onFailure(
                                 cause -> responder.fail(GrpcStatus.UNAVAILABLE, String.valueOf(cause.getMessage())))));
         procedures.add(StreamProcedures.createOnAppend(new AppendStreamCreator(streams, access, authorizer)));
+        procedures.add(new Procedure<>(
+                "openStream", OpenStreamRequest.getDefaultInstance(), OpenedStream.getDefaultInstance(), openStream));
         procedures.forEach(procedure -> register(grpc, procedure));
     }
 
@@ -527,7 +539,7 @@ public final class ControlVerticle extends VerticleBase {
             Runnable call = () -> responder.memory.whenListFits(
                     responder.connection, listBytes, () -> invoke(procedure, request, caller, responder));
             // Changes wait for the log instead of using CPU, so turns would only lower their throughput.
-            if (procedure.name().startsWith("get")) {
+            if (procedure.name().startsWith("get") || request instanceof OpenStreamRequest) {
                 responder.memory.inTurn(Objects.requireNonNull(lookupTurns), responder.connection, call);
             } else {
                 call.run();

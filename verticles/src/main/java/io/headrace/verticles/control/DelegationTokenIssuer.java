@@ -7,6 +7,7 @@ import io.headrace.codecs.control.CreateTxnRequest;
 import io.headrace.codecs.control.DelegationToken;
 import io.headrace.codecs.control.GetEpochSegmentsRequest;
 import io.headrace.codecs.control.KeyValueTableInfo;
+import io.headrace.codecs.control.OpenStreamRequest;
 import io.headrace.codecs.control.StreamCutRange;
 import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.StreamInfo.AccessOperation;
@@ -58,6 +59,8 @@ final class DelegationTokenIssuer {
     private static @Nullable StreamInfo streamOf(Message request) {
         if (request instanceof StreamInfo info) {
             return info;
+        } else if (request instanceof OpenStreamRequest open) {
+            return open.getStreamInfo();
         } else if (request instanceof CreateTxnRequest transaction) {
             return transaction.getStreamInfo();
         } else if (request instanceof GetEpochSegmentsRequest epoch) {

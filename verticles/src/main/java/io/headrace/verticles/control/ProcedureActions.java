@@ -47,6 +47,7 @@ import io.headrace.codecs.control.MirrorScopeStep;
 import io.headrace.codecs.control.MirrorSegmentStep;
 import io.headrace.codecs.control.MirrorStep;
 import io.headrace.codecs.control.MirroredTableRequest;
+import io.headrace.codecs.control.OpenStreamRequest;
 import io.headrace.codecs.control.PingTxnRequest;
 import io.headrace.codecs.control.PrepareTxnRequest;
 import io.headrace.codecs.control.ProblemsRequest;
@@ -91,6 +92,7 @@ final class ProcedureActions {
             entry("describeScope", ScopeInfo.class, request -> READ_SCOPE.on(request.getScope())),
             // AppendStreamCreator authorizes and audits the creation itself, if there is one.
             entry("createStreamOnAppend", StreamInfo.class, request -> on(APPEND_STREAM, request)),
+            entry("openStream", OpenStreamRequest.class, request -> on(LOCATE_SEGMENTS, request.getStreamInfo())),
             entry("listScopes", ScopesRequest.class, request -> LIST_SCOPES.onServer()),
             entry("checkScopeExists", ScopeInfo.class, request -> READ_SCOPE.on(request.getScope())),
             entry(

@@ -199,7 +199,7 @@ final class SegmentProcedures {
                 .build();
     }
 
-    private static NodeUri toNodeUri(Endpoint endpoint) {
+    static NodeUri toNodeUri(Endpoint endpoint) {
         return NodeUri.newBuilder()
                 .setEndpoint(endpoint.host())
                 .setPort(endpoint.port())

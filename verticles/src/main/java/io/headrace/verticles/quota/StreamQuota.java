@@ -44,7 +44,9 @@ public final class StreamQuota {
                 .map(reply -> reply instanceof StreamReply.Exists found && found.exists());
     }
 
-    static Future<StreamReply> submit(PartitionRouter<StreamCommand, StreamReply> partitions, StreamCommand command) {
+    /** Submits a command. Completes on any thread, and fails if the partition does not reply. */
+    public static Future<StreamReply> submit(
+            PartitionRouter<StreamCommand, StreamReply> partitions, StreamCommand command) {
         Promise<StreamReply> promise = Promise.promise();
         partitions.submit(command.scope(), command, new ReplyTo<>() {
             @Override

@@ -79,7 +79,7 @@ final class ControlVerticleTest {
 
     @Test
     void handlesEmptyRequestForEveryProcedure() {
-        assertThat(PROCEDURES).hasSize(69);
+        assertThat(PROCEDURES).hasSize(70);
         for (MethodDescriptor procedure : PROCEDURES) {
             callAndCheck(procedure, DynamicMessage.getDefaultInstance(procedure.getInputType()));
         }

@@ -43,7 +43,7 @@ final class ProcedureActionsTest {
             getDelegationToken getURI checkScale checkStreamExists getStreamConfiguration getSegmentsImmediatelyFollowing
             getSegmentsImmediatlyFollowing getSegmentsBetween isSegmentValid isStreamCutValid getTimesOfCut getEventsFrom
             checkTransactionState listCompletedTransactions listOpenTransactions getStreamIdentity getFinalCut getRetainedEpoch
-            listProducerAttributes
+            listProducerAttributes openStream
             """,
             "READ_UPDATE on prn::/scope:s/stream:t",
             """

@@ -48,7 +48,7 @@ public final class StreamConfigConverter {
                 .withFormat(formatOf(config));
     }
 
-    static StreamFormat formatOf(StreamConfig config) {
+    public static StreamFormat formatOf(StreamConfig config) {
         return switch (config.getFormat()) {
             case FORMAT_VALUES -> StreamFormat.VALUES;
             case FORMAT_RECORDS -> StreamFormat.RECORDS;

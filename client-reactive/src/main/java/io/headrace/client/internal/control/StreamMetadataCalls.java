@@ -13,6 +13,8 @@ import io.headrace.codecs.control.DelegationToken;
 import io.headrace.codecs.control.GetEpochSegmentsRequest;
 import io.headrace.codecs.control.GetSegmentsRequest;
 import io.headrace.codecs.control.NodeUri;
+import io.headrace.codecs.control.OpenStreamRequest;
+import io.headrace.codecs.control.OpenedStream;
 import io.headrace.codecs.control.RetainedEpoch;
 import io.headrace.codecs.control.SegmentId;
 import io.headrace.codecs.control.SegmentRange;
@@ -63,6 +65,24 @@ public final class StreamMetadataCalls {
                 .map(StreamConfigConverter::formatOf)
                 .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
                         ? Future.succeededFuture(StreamFormat.VALUES)
+                        : translateNotFound(cause, stream));
+    }
+
+    /**
+     * Fetches all that a writer needs. The result is empty if the server lacks this call.
+     *
+     * @param create whether the server should try to create a missing stream
+     */
+    public Future<Optional<OpenedStream>> open(StreamName stream, boolean create) {
+        OpenStreamRequest request = OpenStreamRequest.newBuilder()
+                .setStreamInfo(toProto(stream).toBuilder().setAccessOperation(StreamInfo.AccessOperation.READ_WRITE))
+                .setCreate(create)
+                .build();
+        return controller
+                .call("openStream", request, OpenedStream.getDefaultInstance())
+                .map(Optional::of)
+                .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
+                        ? Future.succeededFuture(Optional.empty())
                         : translateNotFound(cause, stream));
     }
 

@@ -5,9 +5,12 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
+import io.headrace.client.SealedException;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.StreamSegment;
+import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
@@ -17,7 +20,6 @@ import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.producer.EventSequence.NumberedEvent;
 import io.headrace.client.internal.write.WritableStreamResolver;
-import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
@@ -96,17 +98,25 @@ public final class IdempotentProducer {
         this.entry = new ProducerEntry(resources, stream, producer);
         this.fencer = new ProducerFencer(resources, stream, entry);
         this.events = new EventSequence(options.maxBytesInFlight());
-        this.sender = new ProducerSender(resources, stream, entry, events, this::fail);
+        this.sender = new ProducerSender(resources, stream, entry, fencer, events, this::fail);
         this.loopProducers = resources.producers();
         this.onFenced = () -> fail(entry.fencedError());
     }
 
     /** Completes with the last stored sequence number once all accepted events are stored. */
     public Future<Long> lastSequence() {
-        return open().compose(opened -> events.awaitDrained()).compose(drained -> checkStream()
-                .compose(checked -> events.acknowledged() < recoveredHighest
-                        ? Future.failedFuture(incompleteError())
-                        : Future.succeededFuture(events.acknowledged())));
+        // A writer that opens for this call has just seen the stream.
+        boolean isCached = openFuture != null;
+        return open().compose(opened -> events.awaitDrained())
+                .compose(drained -> (isCached ? checkStream() : streamCheck)
+                        .compose(checked -> events.acknowledged() < recoveredHighest
+                                ? Future.failedFuture(incompleteError())
+                                : Future.succeededFuture(events.acknowledged())));
+    }
+
+    /** Completes with the stream's format once the writer has opened. */
+    public Future<StreamFormat> format() {
+        return open().map(opened -> format);
     }
 
     /** No number is safe to continue from with new events: they would be mistaken for duplicates, or leave gaps. */
@@ -244,13 +254,7 @@ public final class IdempotentProducer {
                     options.deadline(),
                     () -> fail(new UnavailableException("timed out after " + options.deadline()
                             + " while claiming producer " + producer + " on stream " + stream)));
-            result = sender.withRetries(() -> resolver.withCreation(entry::claim))
-                    .compose(claimed -> repairEntry())
-                    .compose(repaired -> streams.format(stream))
-                    .compose(found -> {
-                        format = found;
-                        return fencer.recover();
-                    })
+            result = (entry.isEphemeral() ? deferOrClaim() : claim())
                     .onSuccess(recovered -> {
                         recoveredHighest = recovered.highest();
                         events.beginAfter(recovered);
@@ -263,9 +267,45 @@ public final class IdempotentProducer {
         return result;
     }
 
+    /** Claims the entry, and determines the stream's format and which events are stored. */
+    private Future<RecoveredSequence> claim() {
+        return sender.withRetries(() -> resolver.withCreation(entry::claim))
+                .compose(claimed -> repairEntry())
+                .compose(repaired -> streams.format(stream))
+                .compose(found -> {
+                    format = found;
+                    return fencer.recover();
+                });
+    }
+
+    /** Like {@link #claim}, but defers the entry if the stream has never had another segment. */
+    private Future<RecoveredSequence> deferOrClaim() {
+        return sender.withRetries(resolver::lookUpOrCreate)
+                .compose(
+                        layout -> layout.isUpgraded()
+                                        && layout.segments().size() == 1
+                                        && StreamMetadataCalls.epochOf(layout.segments()) == 0
+                                ? defer(layout.segments().get(0), layout.format())
+                                : claim(),
+                        // A sealed stream still reports what it has stored.
+                        cause -> cause instanceof SealedException ? claim() : Future.failedFuture(cause));
+    }
+
+    private Future<RecoveredSequence> defer(StreamSegment segment, StreamFormat found) {
+        return fencer.confirmHighest(List.of(segment.id()))
+                .compose(
+                        highest -> {
+                            format = found;
+                            entry.defer(segment);
+                            return Future.succeededFuture(RecoveredSequence.upTo(highest));
+                        },
+                        // The stream has just been deleted, and may be created again.
+                        cause -> cause instanceof TruncatedException ? claim() : Future.failedFuture(cause));
+    }
+
     /** An ephemeral producer counts in its own memory, so it never gives a used number to a new event. */
     private Future<Void> repairEntry() {
-        return Names.isEphemeralProducer(producer)
+        return entry.isEphemeral()
                 ? Future.succeededFuture()
                 : sender.withRetries(new ProducerEntryRepair(streams, stream, entry, fencer)::run);
     }

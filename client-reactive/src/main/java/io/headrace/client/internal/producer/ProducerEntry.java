@@ -5,10 +5,12 @@ import io.headrace.client.ConflictException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.RecreatedException;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.control.IdentityCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
@@ -16,6 +18,7 @@ import io.headrace.codecs.wire.AttributeLifetime;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A producer's durable state. It is stored in two attributes of the stream's mark segment, which lives as long as the
@@ -25,6 +28,9 @@ import java.util.UUID;
  *   <li>A sequence number up to which all events are stored. It may lag, and decreases only after data loss.
  *   <li>The {@link Session}, which identifies the active writer and the segments that may hold later events.
  * </ul>
+ *
+ * <p>An ephemeral producer {@linkplain #defer defers} its entry while the stream has only its first segment, whose own number then says
+ * everything. Until the entry is claimed, updates have no effect and no writer is fenced.
  *
  * <p>All updates use compare-and-set. If a response is lost, the retry fails because the first attempt already changed
  * the value, so the value is re-read before a failure is reported. Confined to the event loop.
@@ -104,6 +110,9 @@ final class ProducerEntry {
 
     private boolean isCancelled;
 
+    /** The stream's only segment, if the entry is deferred. */
+    private @Nullable StreamSegment onlySegment;
+
     ProducerEntry(LoopResources resources, StreamName stream, String producer) {
         this.resources = resources;
         this.stream = stream;
@@ -157,8 +166,42 @@ final class ProducerEntry {
         return number;
     }
 
+    /** Starts a session in the only segment that the stream has ever had, without storing it. */
+    void defer(StreamSegment segment) {
+        onlySegment = segment;
+        session = session.opened(0, false);
+    }
+
+    /** Returns the segment to which a deferred entry applies, or null if the entry is not deferred. */
+    @Nullable
+    StreamSegment onlySegment() {
+        return onlySegment;
+    }
+
+    boolean isEphemeral() {
+        return Names.isEphemeralProducer(producer);
+    }
+
+    /** Returns whether any writer has claimed the entry. Fails if the stream of a deferred entry was deleted. */
+    Future<Boolean> isClaimed() {
+        return checkStream()
+                .compose(exists -> locate())
+                .compose(located -> read(sessionId))
+                .map(found -> found != ABSENT);
+    }
+
+    /** Unlike a conflict, this makes a gateway's client repeat its events, since the other writer may be an abandoned one. */
+    UnavailableException overtakenError() {
+        return new UnavailableException(
+                "producer " + producer + " on stream " + stream + " has another writer; create a new one");
+    }
+
     /** Fences all other writers by incrementing the generation. Other session fields are unchanged. */
     Future<Void> claim() {
+        return locate().compose(located -> incrementGeneration(MAX_ATTEMPTS)).compose(claimed -> readNumber());
+    }
+
+    private Future<Void> locate() {
         return resources
                 .streams()
                 .currentSegments(markStream)
@@ -172,9 +215,8 @@ final class ProducerEntry {
                     }
                     segmentId = current.get(0).id();
                     segment = SegmentOperations.nameOf(markStream, segmentId);
-                    return incrementGeneration(MAX_ATTEMPTS);
-                })
-                .compose(claimed -> readNumber());
+                    return Future.succeededFuture();
+                });
     }
 
     /** Cancels a claim in progress, which would otherwise fence a newer writer. */
@@ -192,6 +234,7 @@ final class ProducerEntry {
             return update(sessionId, next.toValue(), found).compose(done -> {
                 if (done) {
                     session = next;
+                    onlySegment = null;
                     return Future.succeededFuture();
                 }
                 return attempts > 1
@@ -207,6 +250,9 @@ final class ProducerEntry {
      * store can still serve reads but cannot write.
      */
     Future<Void> checkNotFenced() {
+        if (onlySegment != null) {
+            return Future.succeededFuture();
+        }
         return update(sessionId, session.toValue(), session.toValue())
                 .compose(done -> done ? Future.succeededFuture() : Future.failedFuture(fencedError()));
     }
@@ -216,7 +262,11 @@ final class ProducerEntry {
      * recreated. The mark stream is deleted and recreated with it.
      */
     Future<Void> checkStream() {
-        return resources.streams().identities().verify(markStream, segmentId).recover(cause -> {
+        IdentityCalls identities = resources.streams().identities();
+        if (onlySegment != null) {
+            return identities.verify(stream, onlySegment.id());
+        }
+        return identities.verify(markStream, segmentId).recover(cause -> {
             if (cause instanceof RecreatedException) {
                 return Future.failedFuture(new RecreatedException(stream));
             }
@@ -239,7 +289,7 @@ final class ProducerEntry {
 
     /** Records that all events up to the given sequence number are stored. */
     Future<Void> recordSequence(long stored) {
-        if (stored <= number) {
+        if (stored <= number || onlySegment != null) {
             return Future.succeededFuture();
         }
         long expected = number == 0 ? ABSENT : number;
@@ -262,7 +312,7 @@ final class ProducerEntry {
 
     /** Stores a new session with the same generation. */
     Future<Void> updateSession(Session next) {
-        if (next.equals(session)) {
+        if (next.equals(session) || onlySegment != null) {
             return Future.succeededFuture();
         }
         return update(sessionId, next.toValue(), session.toValue())

@@ -47,10 +47,26 @@ final class ProducerFencer {
     Future<RecoveredSequence> recover() {
         Session session = entry.session();
         if (!session.isOpen()) {
-            return Future.succeededFuture(RecoveredSequence.upTo(entry.number()));
+            Future<Long> unrecorded =
+                    entry.isEphemeral() && session.epoch() == 0 ? recoverDeferred() : Future.succeededFuture(0L);
+            return unrecorded.map(highest -> RecoveredSequence.upTo(Math.max(highest, entry.number())));
         }
         return segmentsOf(session).compose(this::bindAll).compose(found -> entry.checkNotFenced()
                 .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
+    }
+
+    /** Returns the last number that writers with a deferred entry have stored. An expired segment has none of their events left. */
+    private Future<Long> recoverDeferred() {
+        return resources
+                .streams()
+                .retainedEpoch(stream, 0)
+                .map(first -> first.orElse(List.of()))
+                .compose(first -> first.size() == 1 && StreamMetadataCalls.epochOf(first) == 0
+                        ? confirmHighest(List.of(first.get(0).id()))
+                        : Future.succeededFuture(0L))
+                .compose(highest -> highest == 0
+                        ? Future.succeededFuture(0L)
+                        : entry.checkNotFenced().map(highest));
     }
 
     /** Fetches the segments that a session may have written to. */

@@ -4,6 +4,7 @@ package io.headrace.client.internal.producer;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.ClientErrors;
@@ -54,6 +55,7 @@ final class ProducerSender implements SegmentWriter.Owner {
     private final LoopResources resources;
     private final StreamName stream;
     private final ProducerEntry entry;
+    private final ProducerFencer fencer;
     private final EventSequence events;
     private final SendWindow<SegmentWriter> window;
     private final Consumer<HeadraceException> failureHandler;
@@ -80,11 +82,13 @@ final class ProducerSender implements SegmentWriter.Owner {
             LoopResources resources,
             StreamName stream,
             ProducerEntry entry,
+            ProducerFencer fencer,
             EventSequence events,
             Consumer<HeadraceException> failureHandler) {
         this.resources = resources;
         this.stream = stream;
         this.entry = entry;
+        this.fencer = fencer;
         this.events = events;
         this.window = new SendWindow<>(events);
         this.failureHandler = failureHandler;
@@ -149,6 +153,9 @@ final class ProducerSender implements SegmentWriter.Owner {
      * sequence number.
      */
     void refresh() {
+        if (entry.onlySegment() != null) {
+            return; // any scaling seals that segment
+        }
         resources.streams().currentSegments(stream).onSuccess(segments -> {
             List<Long> known =
                     routes.values().stream().map(SegmentWriter::segmentId).toList();
@@ -209,6 +216,11 @@ final class ProducerSender implements SegmentWriter.Owner {
 
     /** Switches to the stream's current segments. Fails if the controller still lists a sealed one as current. */
     private Future<Void> switchSegments() {
+        StreamSegment only = entry.onlySegment();
+        if (only != null && sealed.isEmpty()) {
+            route(List.of(only));
+            return Future.succeededFuture();
+        }
         return resources.streams().currentSegments(stream).compose(segments -> {
             if (segments.isEmpty()) {
                 return Future.failedFuture(new SealedException("stream " + stream + " is sealed"));
@@ -216,19 +228,43 @@ final class ProducerSender implements SegmentWriter.Owner {
             if (segments.stream().anyMatch(segment -> sealed.contains(segment.id()))) {
                 return Future.failedFuture(new UnavailableException("stream " + stream + " is being scaled"));
             }
+            if (only != null) {
+                return claimDeferred().compose(claimed -> switchSegments());
+            }
             int epoch = StreamMetadataCalls.epochOf(segments);
             gapsEnd = events.hasGaps() ? events.highestStored() : Long.MAX_VALUE;
             Session next = events.hasGaps() ? entry.session() : entry.session().opened(epoch, wantsParallel);
             Future<Void> recorded =
                     next.equals(entry.session()) ? Future.succeededFuture() : entry.recordSequence(events.stored());
-            return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> {
-                disconnect();
-                routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
-                segmentCount = segments.size();
-                sealed.clear();
-                window.rewind();
-            });
+            return recorded.compose(done -> entry.updateSession(next)).onSuccess(updated -> route(segments));
         });
+    }
+
+    /**
+     * Claims the entry after the first scaling. This writer gives way to one that has already done so, which may be newer, or that
+     * has stored later events.
+     */
+    private Future<Void> claimDeferred() {
+        return entry.isClaimed()
+                .compose(isClaimed -> isClaimed
+                        ? giveWay()
+                        : withRetries(entry::claim)
+                                .compose(claimed -> withRetries(fencer::recover))
+                                .compose(found ->
+                                        found.highest() > events.stored() ? giveWay() : Future.succeededFuture()));
+    }
+
+    private Future<Void> giveWay() {
+        fail(entry.overtakenError());
+        return Future.failedFuture(ClientLoop.closedError());
+    }
+
+    private void route(List<StreamSegment> segments) {
+        disconnect();
+        routes = KeyRangeMap.of(segments, segment -> writer(segment.id()));
+        segmentCount = segments.size();
+        sealed.clear();
+        window.rewind();
     }
 
     private SegmentWriter writer(long segmentId) {
@@ -251,10 +287,18 @@ final class ProducerSender implements SegmentWriter.Owner {
      */
     @Override
     public Future<Void> onSetUp(long lastNumber) {
-        return entry.checkNotFenced()
-                .compose(checked -> lastNumber > Math.max(window.sent(), events.highestStored())
-                        ? Future.failedFuture(entry.fencedError())
-                        : Future.succeededFuture());
+        return entry.checkNotFenced().compose(checked -> {
+            if (lastNumber <= Math.max(window.sent(), events.highestStored())) {
+                return Future.succeededFuture();
+            }
+            return entry.onlySegment() == null ? Future.failedFuture(entry.fencedError()) : giveWay();
+        });
+    }
+
+    /** The store keeps only the number of a block's last event, so the others need not be consecutive. */
+    @Override
+    public long numberBefore(List<PendingEvent> block) {
+        return block.get(block.size() - 1).sequence() - block.size();
     }
 
     @Override

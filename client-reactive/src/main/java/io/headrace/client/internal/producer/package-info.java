@@ -27,6 +27,11 @@
  *       ones.
  * </ol>
  *
+ * <p>Claiming the entry takes about ten round trips, and creates the stream's mark stream. An ephemeral producer therefore defers it while
+ * the stream has only its first segment, as the stream of an entity does. Its writers then do not fence each other. They have the same
+ * events, so it is enough that a writer fails if the segment's number is not at the end of one of its own blocks. After the first scaling,
+ * recovery also consults that segment until the entry records a later epoch.
+ *
  * <p>After a rebuild from long-term storage, the entry and the segments can disagree. Each new writer therefore compares
  * them first ({@code ProducerEntryRepair}).
  */

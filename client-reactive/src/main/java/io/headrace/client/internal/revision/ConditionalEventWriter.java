@@ -13,13 +13,13 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.write.RecordEncoder;
 import io.headrace.client.internal.write.WritableStreamResolver;
+import io.headrace.client.internal.write.WriterIdentity;
 import io.headrace.codecs.name.SegmentName;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,12 +45,15 @@ public final class ConditionalEventWriter {
     private final LoopResources resources;
     private final StreamName stream;
     private final WritableStreamResolver resolver;
+    private final WriterIdentity identity;
     private final SerialExecutor executor = new SerialExecutor();
     private @Nullable Destination cached;
     private boolean isClosed;
     private Future<?> lastWrite = Future.succeededFuture();
 
-    public ConditionalEventWriter(LoopResources resources, StreamName stream, WriterOptions options) {
+    public ConditionalEventWriter(
+            LoopResources resources, StreamName stream, WriterOptions options, WriterIdentity identity) {
+        this.identity = identity;
         this.resources = resources;
         this.stream = stream;
         this.resolver = new WritableStreamResolver(resources, stream, options);
@@ -97,7 +100,7 @@ public final class ConditionalEventWriter {
             return Future.succeededFuture(known);
         }
         // No position could match a stream that this write creates.
-        return (write.expected == null ? resolver.withCreation(resolver::lookUp) : resolver.lookUp()).map(this::open);
+        return (write.expected == null ? resolver.lookUpOrCreate() : resolver.lookUp()).map(this::open);
     }
 
     private Destination open(WritableStreamResolver.Layout layout) {
@@ -107,9 +110,7 @@ public final class ConditionalEventWriter {
         }
         long id = layout.segments().get(0).id();
         cached = new Destination(
-                id,
-                layout.format(),
-                new RevisionWriter(resources, SegmentOperations.nameOf(stream, id), UUID.randomUUID()));
+                id, layout.format(), new RevisionWriter(resources, SegmentOperations.nameOf(stream, id), identity));
         return cached;
     }
 
@@ -141,6 +142,11 @@ public final class ConditionalEventWriter {
     /** Rejects further writes, and completes when the earlier ones have an outcome. */
     public Future<Void> close() {
         isClosed = true;
-        return lastWrite.transform(outcome -> Future.succeededFuture());
+        return lastWrite.transform(outcome -> {
+            if (cached != null) {
+                cached.writer.close();
+            }
+            return Future.succeededFuture();
+        });
     }
 }

@@ -7,6 +7,7 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.write.ConditionalRawAppend;
 import io.headrace.client.internal.write.SegmentAppender;
+import io.headrace.client.internal.write.WriterIdentity;
 import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand.ConditionalAppend;
 import io.headrace.codecs.wire.EventFrames;
@@ -19,6 +20,8 @@ import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Writes entries to a segment, one at a time. Confined to the event loop. */
@@ -63,15 +66,26 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     private final LoopResources resources;
     private final String segment;
     private final SegmentAppender<PendingEntry> appender;
+    private final LongSupplier numberBefore;
     private final SerialExecutor executor = new SerialExecutor();
 
     /** The timer that releases the idle connection. */
     private ClientLoop.@Nullable Cancellable idleTimer;
 
+    /** Creates a writer that numbers its entries from 1. */
     RevisionWriter(LoopResources resources, String segment, UUID writerId) {
+        this(resources, segment, writerId, new AtomicLong()::getAndIncrement);
+    }
+
+    RevisionWriter(LoopResources resources, String segment, WriterIdentity identity) {
+        this(resources, segment, identity.writerId(segment), () -> identity.reserve(1));
+    }
+
+    private RevisionWriter(LoopResources resources, String segment, UUID writerId, LongSupplier numberBefore) {
         this.resources = resources;
         this.segment = segment;
         this.appender = new SegmentAppender<>(resources, segment, writerId, this);
+        this.numberBefore = numberBefore;
     }
 
     /** Returns the event number of the last entry sent, or 0 if none has been. */
@@ -101,6 +115,7 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
         if (idleTimer != null) {
             idleTimer.cancel();
         }
+        appender.beginAfter(numberBefore.getAsLong());
         appender.append(entry);
         ClientLoop.Cancellable closeHook = resources.loop().addCloseHook(this::close);
         ClientLoop.Cancellable deadline = resources
@@ -148,5 +163,8 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     /** Stops sending and ignores further responses. */
     void close() {
         onFailed(ClientLoop.closedError());
+        if (idleTimer != null) {
+            idleTimer.cancel();
+        }
     }
 }

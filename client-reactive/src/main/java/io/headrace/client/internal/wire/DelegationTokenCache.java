@@ -23,7 +23,7 @@ final class DelegationTokenCache {
     /** The TTL assumed for tokens without an expiry time. */
     private static final Duration DEFAULT_TTL = Duration.ofMinutes(1);
 
-    private static final class Token {
+    static final class Token {
         final String text;
         final long renewNanos;
         final long expiryNanos;
@@ -98,11 +98,14 @@ final class DelegationTokenCache {
     }
 
     private Future<Token> fetch(SegmentName segment) {
-        return source.apply(segment).map(text -> {
-            Token token = new Token(text, ttlOf(text));
-            cache.put(streamOf(segment), token);
-            return token;
-        });
+        return source.apply(segment).map(text -> put(segment, text));
+    }
+
+    /** Caches a token that has just been issued. */
+    Token put(SegmentName segment, String text) {
+        Token token = new Token(text, ttlOf(text));
+        cache.put(streamOf(segment), token);
+        return token;
     }
 
     /**

@@ -12,6 +12,7 @@ import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.ClientLoop.Cancellable;
 import io.headrace.client.internal.loop.FanOutLimiter;
+import io.headrace.codecs.control.OpenedStream;
 import io.headrace.codecs.flow.LruMap;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
@@ -141,6 +142,19 @@ public final class StoreConnectionPool {
         return tokens == null
                 ? connectToOwner(segment, purpose)
                 : tokens.withToken(name(segment), () -> connectToOwner(segment, purpose));
+    }
+
+    /** Caches the token and the owner that a controller has just returned, which spares their lookups. */
+    public void remember(SegmentName firstSegment, OpenedStream opened) {
+        if (tokens != null) {
+            tokens.put(firstSegment, opened.getDelegationToken());
+        }
+        if (opened.hasStore()) {
+            owners.put(
+                    firstSegment.qualified(),
+                    HostAndPort.create(
+                            opened.getStore().getEndpoint(), opened.getStore().getPort()));
+        }
     }
 
     /** Returns whether a segment's token has been evicted, so that the next request must call {@link #connect} again. */

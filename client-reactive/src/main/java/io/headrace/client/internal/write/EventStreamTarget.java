@@ -32,7 +32,7 @@ final class EventStreamTarget implements WriteTarget {
 
     @Override
     public Future<List<StreamSegment>> segments() {
-        return resolver.withCreation(resolver::lookUp).map(layout -> {
+        return resolver.lookUpOrCreate().map(layout -> {
             format = layout.format();
             return layout.segments();
         });

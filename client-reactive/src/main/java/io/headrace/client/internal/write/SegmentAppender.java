@@ -235,6 +235,15 @@ public final class SegmentAppender<A extends SegmentAppender.Append> implements 
         return appends;
     }
 
+    /** Returns the first append that remains to be sent if the segment has the given last event number, or null. */
+    @Nullable
+    A firstNotStored(long number) {
+        return Stream.concat(sent.stream().filter(entry -> entry.lastNumber > number), unsent.stream())
+                .map(NumberedAppend::append)
+                .findFirst()
+                .orElse(null);
+    }
+
     /** Returns whether any unacknowledged append matches. */
     boolean anyInFlight(Predicate<A> condition) {
         return Stream.concat(sent.stream(), unsent.stream()).anyMatch(entry -> condition.test(entry.append));

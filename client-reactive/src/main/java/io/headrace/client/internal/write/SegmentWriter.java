@@ -4,6 +4,7 @@ package io.headrace.client.internal.write;
 import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
+import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.wire.StoreConnection;
@@ -49,6 +50,9 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         default Future<Void> onSetUp(long lastNumber) {
             return Future.succeededFuture();
         }
+
+        /** Returns the event number that precedes those of a block. The numbers of later blocks must be higher. */
+        long numberBefore(List<PendingEvent> block);
 
         void onDurable(List<PendingEvent> events);
 
@@ -223,11 +227,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     private void append(Block block) {
-        long sequence = block.events.get(block.eventCount() - 1).sequence();
-        if (sequence > 0) {
-            // The store keeps only the number of a block's last event, so the others need not be consecutive.
-            appender.beginAfter(sequence - block.eventCount());
-        }
+        appender.beginAfter(owner.numberBefore(block.events));
         appender.append(block);
     }
 
@@ -257,9 +257,24 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     public Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
         boolean needsPointers =
                 appender.anyInFlight(Block::needsPointers) || unsent.stream().anyMatch(PendingEvent::needsPointer);
-        return needsPointers
-                ? owner.onSetUp(lastNumber).compose(accepted -> locateStored(lastNumber))
-                : owner.onSetUp(lastNumber);
+        int attempt = appender.attempt();
+        return owner.onSetUp(lastNumber).compose(accepted -> {
+            if (attempt == appender.attempt() && isOvertaken(lastNumber)) {
+                UnavailableException cause =
+                        new UnavailableException("another writer of the same producer has written to segment " + segment
+                                + "; create a new writer");
+                owner.fail(cause);
+                return Future.failedFuture(cause);
+            }
+            return needsPointers ? locateStored(lastNumber) : Future.succeededFuture();
+        });
+    }
+
+    /** Returns whether the segment has a numbered event that would be sent again, because another writer has stored it. */
+    private boolean isOvertaken(long lastNumber) {
+        Block block = appender.firstNotStored(lastNumber);
+        PendingEvent next = block == null ? unsent.peek() : block.events.get(0);
+        return next != null && next.sequence() > 0 && next.sequence() <= lastNumber;
     }
 
     /**

@@ -24,7 +24,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +48,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     private final WriteTarget target;
     private final WriterOptions options;
     private final boolean isRecoverable;
+    private final WriterIdentity identity;
     private final @Nullable EventTracer tracer;
 
     private final PendingEventQueue offered = new PendingEventQueue();
@@ -84,7 +84,18 @@ public final class StreamWriter implements SegmentWriter.Owner {
 
     /** Creates a non-transactional event writer. */
     public StreamWriter(LoopResources resources, StreamName stream, WriterOptions options) {
-        this(resources, stream, new EventStreamTarget(resources, stream, options), options, !options.stopOnFailure());
+        this(resources, stream, options, new WriterIdentity());
+    }
+
+    /** Creates a non-transactional event writer that may continue the identity of a closed one. */
+    public StreamWriter(LoopResources resources, StreamName stream, WriterOptions options, WriterIdentity identity) {
+        this(
+                resources,
+                stream,
+                new EventStreamTarget(resources, stream, options),
+                options,
+                !options.stopOnFailure(),
+                identity);
     }
 
     /** Creates a byte stream writer. */
@@ -93,7 +104,7 @@ public final class StreamWriter implements SegmentWriter.Owner {
     }
 
     StreamWriter(LoopResources resources, StreamName stream, WriteTarget target, WriterOptions options) {
-        this(resources, stream, target, options, false);
+        this(resources, stream, target, options, false, new WriterIdentity());
     }
 
     private StreamWriter(
@@ -101,13 +112,15 @@ public final class StreamWriter implements SegmentWriter.Owner {
             StreamName stream,
             WriteTarget target,
             WriterOptions options,
-            boolean isRecoverable) {
+            boolean isRecoverable,
+            WriterIdentity identity) {
         this.resources = resources;
         this.loop = resources.loop();
         this.stream = stream;
         this.target = target;
         this.options = options;
         this.isRecoverable = isRecoverable;
+        this.identity = identity;
         this.tracer = EventTracer.of(resources);
     }
 
@@ -288,8 +301,15 @@ public final class StreamWriter implements SegmentWriter.Owner {
     }
 
     private SegmentWriter writer(long segmentId) {
-        return writers.computeIfAbsent(
-                segmentId, id -> new SegmentWriter(resources, id, target.nameOf(id), UUID.randomUUID(), this));
+        return writers.computeIfAbsent(segmentId, id -> {
+            String segment = target.nameOf(id);
+            return new SegmentWriter(resources, id, segment, identity.writerId(segment), this);
+        });
+    }
+
+    @Override
+    public long numberBefore(List<PendingEvent> block) {
+        return identity.reserve(block.size());
     }
 
     private void flushDirtyWriters() {

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.write;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.headrace.client.Credentials;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.SealedException;
 import io.headrace.client.StreamCreator;
@@ -10,10 +12,18 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.AdminCalls;
+import io.headrace.client.internal.control.StreamConfigConverter;
+import io.headrace.client.internal.control.StreamMetadataCalls;
+import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.spi.LocalController;
+import io.headrace.codecs.control.OpenedStream;
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -22,8 +32,14 @@ public final class WritableStreamResolver {
     /** A new stream is empty, so it can be deleted again before it is used. */
     private static final int MAX_CREATIONS = 3;
 
-    /** The current segments of a stream, of which there is at least one, and its format. */
-    public record Layout(List<StreamSegment> segments, StreamFormat format) {}
+    private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(1);
+
+    /**
+     * The current segments of a stream, of which there is at least one, and its format.
+     *
+     * @param isUpgraded whether all nodes run version 0.5.0 or later
+     */
+    public record Layout(List<StreamSegment> segments, StreamFormat format, boolean isUpgraded) {}
 
     private final LoopResources resources;
     private final StreamName stream;
@@ -37,13 +53,87 @@ public final class WritableStreamResolver {
 
     /** Fetches the layout of an existing stream. Fails with {@link NotFoundException} or {@link SealedException}. */
     public Future<Layout> lookUp() {
+        return open(false);
+    }
+
+    /** Like {@link #lookUp}, but creates a missing stream. */
+    public Future<Layout> lookUpOrCreate() {
+        return open(options.creator().isEmpty()).recover(cause -> createAndRun(cause, this::lookUp));
+    }
+
+    private Future<Layout> open(boolean create) {
+        LocalController local = resources.options().localController().orElse(null);
+        return local == null
+                ? openRemotely(create)
+                : openLocally(local)
+                        .compose(
+                                this::toLayout,
+                                cause -> cause instanceof NotFoundException
+                                        ? Future.failedFuture(cause)
+                                        : openRemotely(create));
+    }
+
+    /** Has no retries. A slow or failed attempt is left to the RPC client, which applies the deadline. */
+    private Future<OpenedStream> openLocally(LocalController local) {
+        ClientLoop loop = resources.loop();
+        Promise<OpenedStream> opened = Promise.promise();
+        ClientLoop.Cancellable timer = loop.schedule(LOCAL_TIMEOUT, () -> opened.tryFail("no response"));
+        ClientLoop.Cancellable closeHook = loop.addCloseHook(() -> opened.tryFail(ClientLoop.closedError()));
+        local.openStream(
+                        stream,
+                        resources
+                                .options()
+                                .credentials()
+                                .map(Credentials::authorization)
+                                .orElse(null))
+                .onComplete(response -> loop.execute(() -> {
+                    try {
+                        if (response.succeeded()) {
+                            opened.tryComplete(OpenedStream.parseFrom(response.result()));
+                        } else {
+                            opened.tryFail(response.cause());
+                        }
+                    } catch (InvalidProtocolBufferException e) {
+                        opened.tryFail(e);
+                    }
+                }));
+        return opened.future().andThen(done -> {
+            timer.cancel();
+            closeHook.cancel();
+        });
+    }
+
+    private Future<Layout> openRemotely(boolean create) {
+        return resources
+                .streams()
+                .open(stream, create)
+                .compose(opened -> opened.isPresent() ? toLayout(opened.get()) : lookUpSeparately());
+    }
+
+    private Future<Layout> toLayout(OpenedStream opened) {
+        List<StreamSegment> segments = StreamMetadataCalls.segments(opened.getSegmentsList());
+        if (segments.isEmpty()) {
+            return Future.failedFuture(sealedError());
+        }
+        resources
+                .stores()
+                .remember(
+                        SegmentName.of(
+                                stream.scope(), stream.name(), segments.get(0).id()),
+                        opened);
+        return Future.succeededFuture(
+                new Layout(segments, StreamConfigConverter.formatOf(opened.getConfiguration()), opened.getUpgraded()));
+    }
+
+    /** Serves Pravega, and versions before 0.5.0. */
+    private Future<Layout> lookUpSeparately() {
         Future<StreamFormat> format = resources.streams().format(stream);
         return resources
                 .streams()
                 .currentSegments(stream)
                 .compose(segments -> segments.isEmpty()
                         ? Future.failedFuture(sealedError())
-                        : format.map(found -> new Layout(segments, found)));
+                        : format.map(found -> new Layout(segments, found, false)));
     }
 
     SealedException sealedError() {

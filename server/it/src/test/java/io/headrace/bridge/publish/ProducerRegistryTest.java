@@ -150,9 +150,11 @@ final class ProducerRegistryTest {
         ProducerRegistry.Owner owner = name -> {};
         assertThat(publish(producers, owner, 1)).isTrue();
         recreateStream();
-        assertThatThrownBy(() -> callOnContext(() -> producers.lastSequence(NAME, owner)))
+        assertThatThrownBy(
+                        () -> callOnContext(() -> producers.query(NAME, owner).map(ProducerRegistry.Status::last)))
                 .isInstanceOf(NotFoundException.class);
-        assertThat(callOnContext(() -> producers.lastSequence(NAME, owner))).isZero();
+        assertThat(callOnContext(() -> producers.query(NAME, owner).map(ProducerRegistry.Status::last)))
+                .isZero();
     }
 
     @Test
@@ -173,7 +175,7 @@ final class ProducerRegistryTest {
         List<ProducerRegistry.Name> lost = new ArrayList<>();
         assertThat(publish(producers, lost::add, 1)).isTrue();
         expireIdleWriters();
-        assertThat(callOnContext(() -> producers.lastSequence(NAME, name -> {})))
+        assertThat(callOnContext(() -> producers.query(NAME, name -> {}).map(ProducerRegistry.Status::last)))
                 .isEqualTo(1);
         assertThat(lost).containsExactly(NAME);
     }
@@ -198,7 +200,7 @@ final class ProducerRegistryTest {
         ProducerRegistry small = new ProducerRegistry(client, context, 1 << 20, new ByteBudget(1 << 20), 1);
         AtomicBoolean isTakenOver = new AtomicBoolean();
         publish(small, name -> isTakenOver.set(true), 1);
-        callOnContext(() -> small.lastSequence(new ProducerRegistry.Name(NAME.stream(), "other"), name -> {}));
+        callOnContext(() -> small.query(new ProducerRegistry.Name(NAME.stream(), "other"), name -> {}));
 
         publish(small, name -> {}, 2);
 

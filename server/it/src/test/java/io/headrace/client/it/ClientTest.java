@@ -73,9 +73,13 @@ abstract class ClientTest {
 
     /** Returns the number of reads that the segment store has served. */
     static double readCount() {
+        return metric("headrace_store_reads_total");
+    }
+
+    static double metric(String name) {
         String line = get("/metrics")
                 .lines()
-                .filter(metric -> metric.startsWith("headrace_store_reads_total"))
+                .filter(metric -> metric.startsWith(name))
                 .findFirst()
                 .orElseThrow();
         return Double.parseDouble(line.substring(line.lastIndexOf(' ')));

@@ -17,10 +17,13 @@ import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.name.SegmentName;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import java.time.Duration;
@@ -31,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -94,6 +98,76 @@ final class NumberedWriterTest extends ClientTest {
         List<String> all = new ArrayList<>(readAll(stream));
         assertThat(all.remove("other")).isTrue();
         assertOrder(all, KEYS, 70);
+    }
+
+    @Test
+    void keepsSequenceOfEphemeralProducerThroughFirstScaling() {
+        for (boolean isSameWriter : new boolean[] {true, false}) {
+            StreamName stream = stream("a-" + isSameWriter, 1);
+            NumberedWriter<String> first = writer(stream, "_p");
+            write(first, 1, 10);
+            NumberedWriter<String> second = writer(stream, "_p");
+            assertThat(write(second, 9, 12)).containsExactly(false, false, true, true);
+
+            split(stream);
+            assertThat(write(isSameWriter ? second : writer(stream, "_p"), 12, 14))
+                    .containsExactly(false, true, true);
+
+            assertThat(writer(stream, "_p").last().blockingGet()).isEqualTo(14);
+            assertOrder(readAll(stream), KEYS, 14);
+        }
+    }
+
+    /** Writers with a deferred entry do not fence each other. The other client stands for a gateway that was abandoned. */
+    @Test
+    void doesNotRepeatEventsThatAnotherEphemeralWriterHasStored() {
+        for (boolean isScaled : new boolean[] {false, true}) {
+            StreamName stream = stream("a-" + isScaled, 1);
+            NumberedWriter<String> late = writer(stream, "_p");
+            assertThat(late.last().blockingGet()).isZero();
+            try (HeadraceClient other = HeadraceClient.connect(server.controller())) {
+                NumberedWriter<String> current =
+                        other.numberedWriter(stream, "_p", Serializers.utf8(), WriterOptions.defaults());
+                if (isScaled) {
+                    split(stream);
+                }
+                write(current, 1, 3);
+
+                List<StreamRecord<String>> batch = LongStream.rangeClosed(1, 5)
+                        .mapToObj(sequence -> StreamRecord.of(event(sequence)))
+                        .toList();
+                assertThatThrownBy(late.writeBatch(1, batch)::blockingGet).isInstanceOf(UnavailableException.class);
+
+                assertThat(write(current, 4, 6)).doesNotContain(false);
+            }
+            assertOrder(readAll(stream), KEYS, 6);
+        }
+    }
+
+    @Test
+    void deduplicatesAcrossConcurrentEphemeralWritersDuringScaling() {
+        StreamName stream = stream("a", 1);
+        var writing = Flowable.range(0, 4)
+                .flatMapCompletable(number -> Completable.using(
+                        () -> HeadraceClient.connect(server.controller()),
+                        own -> {
+                            NumberedWriter<String> writer =
+                                    own.numberedWriter(stream, "_p", Serializers.utf8(), WriterOptions.defaults());
+                            return Flowable.rangeLong(1, 400)
+                                    .concatMapEager(
+                                            sequence -> write(writer, sequence).toFlowable(), 3 + number, 1)
+                                    .ignoreElements()
+                                    .onErrorComplete();
+                        },
+                        HeadraceClient::close))
+                .test();
+        eventually(() -> !readAll(stream).isEmpty());
+        split(stream);
+        writing.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
+
+        write(writer(stream, "_p"), 1, 400);
+
+        assertOrder(readAll(stream), KEYS, 400);
     }
 
     @Test

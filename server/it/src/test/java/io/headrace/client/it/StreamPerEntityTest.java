@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.ClosedException;
+import io.headrace.client.Event;
+import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.PositionConflictException;
@@ -15,6 +17,7 @@ import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.SealedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamContents;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
@@ -30,6 +33,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +94,62 @@ final class StreamPerEntityTest extends ClientTest {
         assertThat(admin.configuration(order).blockingGet()).isEqualTo(settings.withTags("t", "headrace.whole-events"));
         assertThat(admin.describeScope(scope).blockingGet())
                 .isEqualTo(new ScopeDescription(CREATING.withCreateOnAppend(settings), 1));
+    }
+
+    @Test
+    void readsAndAppendsWithOneCallEach() {
+        configure(CREATING);
+        EventStore<String> store = client.eventStore(Serializers.utf8());
+        StreamContents<String> missing = store.read(order).blockingGet();
+        assertThat(missing).isEqualTo(new StreamContents<>(order, List.of(), Optional.empty()));
+        StreamCut first = store.appendAfter(missing, records("0")).blockingGet();
+        assertConflict(store.appendAfter(missing, records("late")), first);
+
+        Flowable.range(0, 9)
+                .flatMapSingle(i -> store.read(order)
+                        .flatMap(read -> store.appendAfter(
+                                read, records(Integer.toString(read.events().size()))))
+                        .retry(PositionConflictException.class::isInstance))
+                .blockingSubscribe();
+
+        StreamContents<String> later = store.readAfter(first).blockingGet();
+        assertThat(later.events()).map(Event::value).containsExactly("123456789".split(""));
+        assertThat(later.end()).contains(admin.tail(order).blockingGet());
+    }
+
+    @Test
+    void makesOneControllerCallForFirstAppend() {
+        configure(CREATING);
+        EventStore<String> store = client.eventStore(Serializers.utf8());
+        int streams = 100;
+        double before = metric("headrace_controller_calls_total");
+
+        Flowable.range(0, streams)
+                .flatMapSingle(i -> store.appendFirst(new StreamName(scope, "s" + i), records("e")))
+                .blockingSubscribe();
+
+        // The server's own client makes a few calls in the background.
+        assertThat(metric("headrace_controller_calls_total") - before).isBetween(1.0 * streams, 1.5 * streams);
+    }
+
+    /** Each write evicts the other stream's writer, whose successor continues its writer ID. */
+    @Test
+    void storesEachEventOnceAcrossEvictionsAndRecreation() {
+        configure(CREATING);
+        EventStore<String> store = client.eventStore(Serializers.utf8(), WriterOptions.defaults(), 0);
+        StreamName other = new StreamName(scope, "other");
+        for (int round = 0; round < 2; round++) {
+            for (int i = 0; i < 6; i += 2) {
+                store.append(order, StreamRecord.of("0/" + i)).blockingGet();
+                store.append(other, StreamRecord.of("e")).blockingGet();
+                assertThat(store.hasWriter(order)).isFalse();
+                store.appendAt(admin.tail(order).blockingGet(), records("0/" + (i + 1)))
+                        .blockingGet();
+                store.append(other, StreamRecord.of("e")).blockingGet();
+            }
+            assertOrder(readAll(order), 1, 6);
+            delete();
+        }
     }
 
     @Test

@@ -124,8 +124,12 @@ final class WriterExpiryTest {
             NumberedWriter<String> producer = producer(name);
             producer.write(1, name).ignoreElement().andThen(producer.close()).blockingAwait();
         }
+        // The number of a bound writer does not expire.
+        server.pause();
+        server.resume();
         server.advanceClock(ABSENCE);
         addAttributes(Names.markStream(STREAM.name()));
+        addAttributes(STREAM.name());
         assertThat(producer("named").last().blockingGet()).isOne();
         assertThat(producer("_anonymous").last().blockingGet()).isZero();
     }

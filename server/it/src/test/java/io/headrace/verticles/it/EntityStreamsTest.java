@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests scope settings, creation on append and expected positions over HTTP and WebSocket. */
@@ -71,6 +70,35 @@ final class EntityStreamsTest extends GatewayTest {
         assertThat(values(events("all") + "?key=a", "events", "text")).containsExactly("placed");
         assertStatus(400, post(events("all"), "direct"));
         assertStatus(412, configure(new JsonObject()));
+    }
+
+    /** Uses more producers than a socket keeps claims for. */
+    @Test
+    void writesToNewStreamsWithoutControllerCalls() throws Exception {
+        int count = 100;
+        double before = controllerCalls();
+        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
+            for (int i = 0; i < count; i++) {
+                peer.send(TestWebSocketPeer.message("producer", "q")
+                        .put("stream", scope + "/numbered-" + i)
+                        .put("producer", "_p"));
+                assertThat(peer.nextJson().getLong("last")).isZero();
+            }
+            for (int sequence = 1; sequence <= 2; sequence++) {
+                for (int i = 0; i < count; i++) {
+                    peer.send(
+                            publish("numbered-" + i, "e").put("producer", "_p").put("sequence", sequence));
+                    peer.send(publish("plain-" + i, "e"));
+                    peer.send(publish("new-" + sequence + "-" + i, "e").put("expected", "new"));
+                }
+                for (int i = 0; i < 3 * count; i++) {
+                    assertThat(peer.nextJson().getString("op")).isEqualTo("published");
+                }
+            }
+        }
+        // The server's own client makes a few calls in the background.
+        assertThat(controllerCalls() - before).isLessThan(count / 2.0);
+        assertThat(values(events("numbered-0"), "events", "text")).hasSize(2);
     }
 
     @Test
@@ -132,28 +160,6 @@ final class EntityStreamsTest extends GatewayTest {
                 seal("a");
                 assertStatus(204, HTTP.send(request(streams + "/a").DELETE().build(), BodyHandlers.ofString()));
             }
-        }
-    }
-
-    @Test
-    @Tag("long")
-    void publishesRoundRobinWithoutControllerCalls() throws Exception {
-        try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
-            publishToEach(peer, 2_000);
-            double before = controllerCalls();
-
-            publishToEach(peer, 2_000);
-
-            assertThat(controllerCalls()).isEqualTo(before);
-        }
-    }
-
-    private void publishToEach(TestWebSocketPeer peer, int count) throws Exception {
-        for (int i = 0; i < count; i++) {
-            peer.send(publish("s" + i, "e"));
-        }
-        for (int i = 0; i < count; i++) {
-            peer.expectPublished("p");
         }
     }
 

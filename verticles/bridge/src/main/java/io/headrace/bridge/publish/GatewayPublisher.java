@@ -3,11 +3,10 @@ package io.headrace.bridge.publish;
 
 import io.headrace.bridge.flow.PeerLimits;
 import io.headrace.bridge.flow.RxFutureAdapter;
+import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NotFoundException;
-import io.headrace.client.OverloadedException;
-import io.headrace.client.RecreatedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCreator;
@@ -19,17 +18,15 @@ import io.headrace.client.Transaction;
 import io.headrace.client.WriteResult;
 import io.headrace.client.WriterOptions;
 import io.headrace.formats.ExpectedPosition;
-import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Function;
 
 /**
- * Publishes events for all connections, using one writer per stream. Per-connection writers would leave writer state in
+ * Publishes events for all connections, through one {@link EventStore}. Per-connection writers would leave writer state in
  * every segment for every request. Events from one connection keep their order. Confined to the gateway's event loop.
  */
 public final class GatewayPublisher {
@@ -47,7 +44,7 @@ public final class GatewayPublisher {
     private final HeadraceClient client;
     private final Context context;
     private final WriterOptions options;
-    private final WriterCache writers;
+    private final EventStore<byte[]> store;
 
     /**
      * @param maxBytesInFlight the limit on in-flight bytes across all streams
@@ -62,7 +59,7 @@ public final class GatewayPublisher {
                 .withDeadline(PeerLimits.CALL_TIMEOUT)
                 .withStopOnFailure(true)
                 .withCreator(StreamCreator.NEVER);
-        this.writers = new WriterCache(client, context, options, cacheBytes);
+        this.store = client.eventStore(Serializers.bytes(), options, cacheBytes);
     }
 
     /** Returns the cache size for each of several publishers, which together may use an eighth of the heap. */
@@ -72,51 +69,31 @@ public final class GatewayPublisher {
 
     /** Returns whether publishing to a stream would reuse a writer. */
     public boolean hasWriter(StreamName stream) {
-        return writers.contains(stream);
+        return store.hasWriter(stream);
     }
 
     /** Publishes an event. The future completes on the event loop once the event is durable. */
     public Future<WriteResult> publish(StreamName stream, StreamCreator creator, StreamRecord<byte[]> event) {
-        return withWriter(stream, creator, writer -> writer.write(event));
+        return RxFutureAdapter.toFuture(context, store.withCreator(creator).append(stream, event));
     }
 
     /** Publishes several events, and returns to the event loop only once, when all are durable. */
     public Future<List<WriteResult>> publishBatch(
             StreamName stream, StreamCreator creator, List<StreamRecord<byte[]>> events) {
-        return withWriter(stream, creator, writer -> writer.writeBatch(events));
+        return RxFutureAdapter.toFuture(context, store.withCreator(creator).append(stream, events));
     }
 
     /** Publishes events atomically if the stream ends as expected. Completes with the fields of the response. */
     public Future<JsonObject> publishAt(
             ExpectedPosition expected, StreamCreator creator, List<StreamRecord<byte[]>> events) {
-        WriterCache.Entry cached = writers.acquire(expected.stream(), creator);
+        EventStore<byte[]> view = store.withCreator(creator);
         StreamCut end = expected.end();
         return RxFutureAdapter.toFuture(
-                        context, end == null ? cached.writer.writeFirst(events) : cached.writer.writeAt(end, events))
-                .andThen(done -> writers.release(cached, creator))
+                        context, end == null ? view.appendFirst(expected.stream(), events) : view.appendAt(end, events))
                 .map(position -> JsonObject.of("events", events.size()).mergeIn(ExpectedPosition.toJson(position)));
     }
 
-    private <R> Future<R> withWriter(
-            StreamName stream, StreamCreator creator, Function<EventWriter<byte[]>, Single<R>> write) {
-        WriterCache.Entry cached = writers.acquire(stream, creator);
-        return RxFutureAdapter.toFuture(context, write.apply(cached.writer))
-                .onComplete(done -> writers.release(cached, creator))
-                .recover(failure -> {
-                    if (!(failure instanceof OverloadedException || failure instanceof IllegalArgumentException)) {
-                        // A writer rejects all events after a failed write, so replace it.
-                        boolean isOnlyWrite = writers.discard(cached) && cached.isIdle();
-                        // The peer knows nothing of the cached writer. With other writes, a retry could change their
-                        // order.
-                        if (isOnlyWrite && failure instanceof RecreatedException) {
-                            return withWriter(stream, creator, write);
-                        }
-                    }
-                    return Future.failedFuture(failure);
-                });
-    }
-
-    public Future<StreamFormat> format(StreamName stream) {
+    private Future<StreamFormat> format(StreamName stream) {
         return RxFutureAdapter.toFuture(
                 context, client.administration().configuration(stream).map(StreamConfiguration::format));
     }
@@ -158,10 +135,5 @@ public final class GatewayPublisher {
     private EventWriter<byte[]> transactionalWriter(StreamName stream, Duration lease, StreamCreator creator) {
         return client.writer(
                 stream, Serializers.bytes(), options.withLease(lease).withCreator(creator));
-    }
-
-    /** Closes all writers once their events are durable. */
-    public void close() {
-        writers.close();
     }
 }

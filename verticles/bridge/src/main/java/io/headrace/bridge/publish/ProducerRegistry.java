@@ -11,6 +11,7 @@ import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCreator;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.WriteResult;
@@ -22,6 +23,7 @@ import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -45,8 +47,10 @@ public final class ProducerRegistry {
     /** Number of {@link #tick} calls before an idle writer is closed. */
     private static final int IDLE_TICKS = 3;
 
-    /** The approximate heap size that a numbered writer and its state add to those of a plain writer. */
-    private static final int PRODUCER_BYTES = 2_000;
+    /** The approximate heap size of an idle writer with its state, and its addition per segment. Both also hold the stream's name. */
+    private static final int PRODUCER_BYTES = 4_000;
+
+    private static final int SEGMENT_BYTES = 1_000;
 
     /** Owns the producers of HTTP and event bus requests, which have nothing to stop when they are taken over. */
     private static final Owner REQUESTS = new RequestOwner();
@@ -88,6 +92,10 @@ public final class ProducerRegistry {
         /** Null after the owning connection has closed. */
         @Nullable
         Owner owner;
+
+        /** The owner that last gave up its claim. If it returns before another connection comes, it keeps the writer. */
+        @Nullable
+        WeakReference<Owner> previousOwner;
 
         /** The highest sequence number that the owner has seen stored or has submitted. */
         long last;
@@ -194,20 +202,28 @@ public final class ProducerRegistry {
         this.options = WriterOptions.defaults().withMaxBytesInFlight(2 * maxBytesInFlight);
     }
 
-    /** Assigns a producer to {@code owner} and returns its last stored sequence number. */
-    public Future<Long> lastSequence(Name name, Owner owner) {
+    /**
+     * What a peer needs to start publishing.
+     *
+     * @param last the last stored sequence number, or 0
+     */
+    public record Status(long last, StreamFormat format) {}
+
+    /** Assigns a producer to {@code owner} and returns its status. */
+    public Future<Status> query(Name name, Owner owner) {
         ProducerState state = acquire(name, owner);
-        return withWriter(name, state, owner.budgetOwner(), owner.creator(), NumberedWriter::last)
-                .map(last -> {
+        return withWriter(name, state, owner.budgetOwner(), owner.creator(), writer -> writer.last()
+                        .zipWith(writer.format(), Status::new))
+                .map(status -> {
                     if (state.owner == owner) {
-                        state.settle(last);
+                        state.settle(status.last);
                         state.confirm();
                     }
-                    return last;
+                    return status;
                 });
     }
 
-    /** Like {@link #lastSequence}, without a connection. Uses a new writer, because a shared one may be outdated. */
+    /** Returns the last stored sequence number, without a connection. Uses a new writer, because a shared one may be outdated. */
     public Future<Long> lastSequenceForRequest(Name name, BudgetOwner caller, StreamCreator creator) {
         ProducerState state = acquire(name, REQUESTS);
         state.closeWriter();
@@ -382,7 +398,8 @@ public final class ProducerRegistry {
     }
 
     private static long sizeOf(StreamName stream, int segments) {
-        return PRODUCER_BYTES + WriterCache.estimateBytes(stream, segments);
+        long nameBytes = (long) stream.scope().length() + stream.name().length();
+        return PRODUCER_BYTES + nameBytes + Math.max(1, segments) * (SEGMENT_BYTES + nameBytes);
     }
 
     private void endCall(Name name, ProducerState state, WriterReservation reservation, NumberedWriter<byte[]> writer) {
@@ -416,7 +433,9 @@ public final class ProducerRegistry {
             if (state.owner != null) {
                 state.owner.onTakenOver(name);
             }
-            if (state.inFlight == 0) {
+            boolean isReturning = state.previousOwner != null && state.previousOwner.get() == owner;
+            state.previousOwner = null;
+            if (state.inFlight == 0 && !isReturning) {
                 // The cached writer may be stale if the stream was recreated or another node has written to it.
                 state.closeWriter();
             }
@@ -457,12 +476,13 @@ public final class ProducerRegistry {
         return activeBudget;
     }
 
-    /** Releases the producers of a closed connection. */
+    /** Releases producers that a connection no longer claims. */
     void releaseAll(Owner owner, Collection<Name> names) {
         for (Name name : names) {
             ProducerState state = producers.get(name);
             if (state != null && state.owner == owner) {
                 state.owner = null;
+                state.previousOwner = new WeakReference<>(owner);
                 forgetIfUnused(name, state);
             }
         }

@@ -297,11 +297,10 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
     Future<?> queryProducer(String id, PeerMessage message) {
         Name name = access.producerOf(message);
         claim(name);
-        return peer.trackCall(asOwner(name, registry -> registry.lastSequence(name, this))
-                        .compose(last -> publisher.format(name.stream()).map(format -> PeerMessage.response(
-                                        "producer", id)
-                                .put("last", last)
-                                .put("format", format.name()))))
+        return peer.trackCall(asOwner(name, registry -> registry.query(name, this))
+                        .map(status -> PeerMessage.response("producer", id)
+                                .put("last", status.last())
+                                .put("format", status.format().name())))
                 .onSuccess(peer::respond)
                 .onFailure(cause -> peer.sendError(id, cause));
     }

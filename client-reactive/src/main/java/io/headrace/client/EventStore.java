@@ -1,0 +1,120 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.client;
+
+import io.reactivex.rxjava3.core.Single;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends to and reads any number of small streams, such as one per order or account. Each operation is one call, and nothing has to be
+ * closed. Create one instance per event type and reuse it, because it keeps the writers of recently used streams. Thread-safe.
+ *
+ * <pre>{@code
+ * EventStore<String> orders = client.eventStore(Serializers.utf8());
+ * orders.read(StreamName.of("shop/order-1"))
+ *         .flatMap(order -> orders.appendAfter(order, List.of(StreamRecord.of("paid"))))
+ *         .retry(PositionConflictException.class::isInstance);
+ * }</pre>
+ *
+ * <p>Writes have the guarantees and errors of the corresponding {@link EventWriter} methods, except that a failure affects only the writes to
+ * the same stream that are in flight. They create a missing stream if its scope has {@link ScopeConfiguration#createOnAppend}.
+ */
+public final class EventStore<T> {
+    private final HeadraceClient client;
+    private final Serializer<T> serializer;
+    private final WriterCache<T> writers;
+
+    /** Null if streams are created with the client's own permissions. */
+    private final @Nullable StreamCreator creator;
+
+    EventStore(
+            HeadraceClient client, Serializer<T> serializer, WriterCache<T> writers, @Nullable StreamCreator creator) {
+        this.client = client;
+        this.serializer = serializer;
+        this.writers = writers;
+        this.creator = creator;
+    }
+
+    /**
+     * Returns a view that shares this store's writers, but creates missing streams on behalf of another user.
+     *
+     * @throws IllegalStateException unless the store's options have a {@linkplain WriterOptions#withCreator creator}
+     */
+    public EventStore<T> withCreator(StreamCreator newCreator) {
+        if (creator == null) {
+            throw new IllegalStateException(
+                    "this store creates streams with the client's permissions; create it with WriterOptions.withCreator");
+        }
+        return new EventStore<>(client, serializer, writers, newCreator);
+    }
+
+    /** Appends a record unconditionally; see {@link EventWriter#write(StreamRecord)}. */
+    public Single<WriteResult> append(StreamName stream, StreamRecord<T> record) {
+        return writers.write(stream, caller(), writer -> writer.write(record));
+    }
+
+    /** Appends records unconditionally, and not atomically; see {@link EventWriter#writeBatch}. */
+    public Single<List<WriteResult>> append(StreamName stream, List<StreamRecord<T>> records) {
+        List<StreamRecord<T>> batch = List.copyOf(records);
+        return writers.write(stream, caller(), writer -> writer.writeBatch(batch));
+    }
+
+    /** Appends records atomically if the stream is missing or new; see {@link EventWriter#writeFirst}. */
+    public Single<StreamCut> appendFirst(StreamName stream, List<StreamRecord<T>> records) {
+        List<StreamRecord<T>> batch = List.copyOf(records);
+        return writers.writeConditionally(stream, caller(), writer -> writer.writeFirst(batch));
+    }
+
+    /** Appends records atomically if the position is the end of its stream; see {@link EventWriter#writeAt}. */
+    public Single<StreamCut> appendAt(StreamCut expected, List<StreamRecord<T>> records) {
+        List<StreamRecord<T>> batch = List.copyOf(records);
+        return writers.writeConditionally(expected.stream(), caller(), writer -> writer.writeAt(expected, batch));
+    }
+
+    /**
+     * Appends records atomically if the stream has not changed since it was read, and emits the position after them. Otherwise fails with
+     * {@link PositionConflictException}.
+     */
+    public Single<StreamCut> appendAfter(StreamContents<T> read, List<StreamRecord<T>> records) {
+        return read.end().isPresent() ? appendAt(read.end().get(), records) : appendFirst(read.stream(), records);
+    }
+
+    /**
+     * Reads all retained events of a stream into memory. A missing stream has none. For a large stream, use {@link HeadraceClient#reader}.
+     */
+    public Single<StreamContents<T>> read(StreamName stream) {
+        return client.administration()
+                .tail(stream)
+                .onErrorComplete(NotFoundException.class::isInstance)
+                .flatMapSingle(end -> read(ReadFrom.earliest(), end))
+                .defaultIfEmpty(new StreamContents<>(stream, List.of(), Optional.empty()));
+    }
+
+    /**
+     * Reads the events after a position into memory, for example those after a snapshot. Fails as {@link EventReader#events} does if the stream
+     * no longer has that position.
+     */
+    public Single<StreamContents<T>> readAfter(StreamCut position) {
+        return client.administration().tail(position.stream()).flatMap(end -> read(ReadFrom.cut(position), end));
+    }
+
+    private Single<StreamContents<T>> read(ReadFrom start, StreamCut end) {
+        return client.reader(end.stream(), serializer)
+                .from(start)
+                .until(end)
+                .events()
+                .toList()
+                .map(events -> new StreamContents<>(end.stream(), events, Optional.of(end)));
+    }
+
+    /** Returns whether an append to a stream would reuse a writer, and so need no controller call. */
+    public boolean hasWriter(StreamName stream) {
+        return writers.contains(stream);
+    }
+
+    private StreamCreator caller() {
+        return Objects.requireNonNullElse(creator, StreamCreator.NEVER);
+    }
+}
