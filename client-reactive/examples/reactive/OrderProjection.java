@@ -8,7 +8,6 @@ import io.headrace.client.Serializers;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.reactivex.rxjava3.core.Completable;
-import io.reactivex.rxjava3.core.Single;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
@@ -16,7 +15,7 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.util.UUID;
 
-/** Keeps the total of each order in a table. Each event of an order is an amount. */
+/** Keeps the amounts of each order in a table. Each event of an order is an amount. */
 public class OrderProjection extends VerticleBase {
     private final ClientOptions options;
     private KeyValueTable<String, JsonObject> totals;
@@ -33,21 +32,14 @@ public class OrderProjection extends VerticleBase {
         return Future.succeededFuture();
     }
 
-    /** An event can be delivered again after a crash, so each entry remembers the offset of its last one. */
+    /** An event can arrive twice after a crash, or late as a replayed dead letter. Storing it under its offset makes both harmless. */
     private Completable add(Event<String> event) {
         String order = event.key().orElseThrow();
-        long offset = event.pointer().offset();
-        long amount = Long.parseLong(event.value());
+        JsonObject amount = JsonObject.of(Long.toString(event.pointer().offset()), Long.parseLong(event.value()));
         return totals.get(order)
-                .flatMapSingle(entry -> entry.value().getLong("offset") >= offset
-                        ? Single.just(entry.version())
-                        : totals.putIfVersion(order, total(entry.value().getLong("total") + amount, offset), entry.version()))
-                .switchIfEmpty(totals.putIfAbsent(order, total(amount, offset)))
+                .flatMapSingle(entry -> totals.putIfVersion(order, entry.value().mergeIn(amount), entry.version()))
+                .switchIfEmpty(totals.putIfAbsent(order, amount))
                 .ignoreElement();
-    }
-
-    private static JsonObject total(long total, long offset) {
-        return JsonObject.of("total", total, "offset", offset);
     }
 
     public static void main(String[] args) {

@@ -5,38 +5,34 @@ import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
-import io.headrace.client.EventWriter;
+import io.headrace.client.Event;
+import io.headrace.client.EventStore;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.RetentionPolicy;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
-import io.headrace.codecs.name.SegmentName;
+import io.headrace.client.StreamRecord;
+import io.headrace.client.WriterOptions;
 import io.headrace.codecs.name.Slots;
-import io.headrace.codecs.wire.AppendCommand.SetupAppend;
-import io.headrace.codecs.wire.AppendReply.AppendSetup;
-import io.headrace.codecs.wire.AppendReply.DataAppended;
 import io.headrace.server.DirectoryTrees;
-import io.headrace.server.StoreClient;
 import io.headrace.server.partition.NodePartitions;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
-import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,19 +40,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes one event to each of very many streams with a retention policy, kills a server, and reads a random sample. */
+/** Writes one event to each of very many streams with a retention policy, kills a server, and reads their combined stream and a random sample. */
 @Tag("soak")
 final class ManyStreamsIT {
 
     private static final int STREAMS = Integer.getInteger("headrace.streams", 1_000_000);
     private static final int SAMPLE = 1_000;
     private static final int CONCURRENCY = 256;
-    private static final int BATCH = 1_000;
     private static final int PROGRESS_INTERVAL = 50_000;
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final String SCOPE = "devices";
+    private static final StreamName COMBINED = new StreamName(SCOPE, "all");
     private static final String JAVA_OPTIONS = "-Xmx1g";
     private static final StreamConfiguration CONFIGURATION = StreamConfiguration.fixed(1)
-            .withFormat(StreamFormat.VALUES)
+            .withFormat(StreamFormat.RECORDS)
             .withRetention(new RetentionPolicy.ByTime(Duration.ofDays(30)));
 
     /** Keeps the process logs if the test fails. */
@@ -69,12 +66,8 @@ final class ManyStreamsIT {
         Path data = directory.resolve("data");
         try (ServerProcess server = ServerProcess.standalone(JAVA_OPTIONS, directory, data);
                 HeadraceClient client = connect(List.of(server))) {
-            client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
-            for (int from = 0; from < STREAMS; from += BATCH) {
-                int to = Math.min(STREAMS, from + BATCH);
-                forEachStream(from, to, number -> create(client, number)).blockingAwait();
-                appendDirectly(server.awaitReady().store(), from, to);
-            }
+            createScope(client);
+            write(client, 0, STREAMS).blockingAwait();
             server.kill();
             assertThat(server.errorLines()).noneMatch(line -> line.contains("ERROR"));
         }
@@ -98,7 +91,7 @@ final class ManyStreamsIT {
                     .with("session-timeout", "20s");
             try (ProcessCluster cluster = ProcessCluster.start(spec, directory, directory);
                     HeadraceClient client = connect(cluster.nodes())) {
-                client.administration().createScope(SCOPE).ignoreElement().blockingAwait();
+                createScope(client);
                 int before = streams / 10 * 9;
                 write(client, 0, before).blockingAwait();
                 var rest =
@@ -133,71 +126,67 @@ final class ManyStreamsIT {
         URI[] controllers = servers.stream()
                 .map(server -> URI.create("tcp://" + server.awaitReady().controller()))
                 .toArray(URI[]::new);
-        return HeadraceClient.connect(ClientOptions.of(controllers).withDeadline(Duration.ofMinutes(5)));
+        return HeadraceClient.connect(ClientOptions.of(controllers).withDeadline(DEADLINE));
+    }
+
+    private static void createScope(HeadraceClient client) {
+        ScopeConfiguration settings =
+                ScopeConfiguration.defaults().withCreateOnAppend(CONFIGURATION).withCombinedStream(COMBINED.name(), 16);
+        client.administration().createScope(SCOPE).blockingGet();
+        client.administration().configureScope(SCOPE, settings).blockingAwait();
     }
 
     private static Completable write(HeadraceClient client, int from, int to) {
-        return forEachStream(from, to, number -> create(client, number).andThen(Completable.defer(() -> {
-            EventWriter<String> writer = client.writer(name(number), Serializers.utf8());
-            return writer.write(event(number)).flatMapCompletable(result -> writer.close());
-        })));
-    }
-
-    private static Completable forEachStream(int from, int to, IntFunction<Completable> action) {
+        EventStore<String> store =
+                client.eventStore(Serializers.utf8(), WriterOptions.defaults().withDeadline(DEADLINE), 0);
         return Flowable.range(from, to - from)
                 .doOnNext(number -> {
                     if (number % PROGRESS_INTERVAL == 0) {
                         System.out.println(Instant.now() + " writing stream " + number);
                     }
                 })
-                .flatMapCompletable(action::apply, false, CONCURRENCY);
-    }
-
-    private static Completable create(HeadraceClient client, int number) {
-        return client.administration().createStream(name(number), CONFIGURATION).ignoreElement();
-    }
-
-    /** Uses the wire protocol, because the controller calls of a million writers would take most of the test's time. */
-    private static void appendDirectly(String address, int from, int to) throws IOException {
-        try (StoreClient store = new StoreClient(address)) {
-            for (int number = from; number < to; number++) {
-                String segment = SegmentName.of(SCOPE, name(number).name(), 0).qualified();
-                store.send(new SetupAppend(number, new UUID(1, number), segment, ""));
-            }
-            for (int number = from; number < to; number++) {
-                store.read(AppendSetup.class);
-            }
-            for (int number = from; number < to; number++) {
-                store.append(new UUID(1, number), 1, event(number).getBytes(StandardCharsets.UTF_8), number);
-            }
-            for (int number = from; number < to; number++) {
-                store.read(DataAppended.class);
-            }
-        }
+                .flatMapSingle(
+                        number -> store.appendFirst(name(number), List.of(StreamRecord.of(event(number)))),
+                        false,
+                        CONCURRENCY)
+                .ignoreElements();
     }
 
     private static void verify(HeadraceClient client, int streams) {
-        assertThat(client.administration().streamsWithPrefix(SCOPE, "").count().blockingGet())
+        assertThat(client.administration()
+                        .streamsWithPrefix(SCOPE, "device-")
+                        .count()
+                        .blockingGet())
                 .isEqualTo(streams);
+        BitSet copied = new BitSet(streams);
+        client.reader(COMBINED, Serializers.utf8())
+                .until(client.administration().tail(COMBINED).blockingGet())
+                .events()
+                .blockingForEach(copy -> {
+                    int number = Integer.parseInt(
+                            copy.value().substring(0, copy.value().indexOf(' ')));
+                    assertThat(copy.key()).contains(name(number).name());
+                    assertThat(copy.value()).isEqualTo(event(number));
+                    assertThat(copied.get(number))
+                            .as("event %d is repeated", number)
+                            .isFalse();
+                    copied.set(number);
+                });
+        assertThat(copied.cardinality()).isEqualTo(streams);
+
+        EventStore<String> store = client.eventStore(Serializers.utf8());
         // The last streams were still in the log at the time of the kill.
         IntStream sample = IntStream.concat(
                 new Random().ints(SAMPLE, 0, streams), IntStream.range(streams - CONCURRENCY, streams));
         Flowable.fromStream(sample.boxed())
-                .flatMapCompletable(number -> verifyStream(client, number), false, CONCURRENCY / 8)
+                .flatMapSingle(
+                        number -> store.read(name(number)).doOnSuccess(read -> assertThat(read.events())
+                                .map(Event::value)
+                                .containsExactly(event(number))),
+                        false,
+                        CONCURRENCY / 8)
+                .ignoreElements()
                 .blockingAwait();
-    }
-
-    private static Completable verifyStream(HeadraceClient client, int number) {
-        StreamName stream = name(number);
-        return client.administration()
-                .tail(stream)
-                .flatMap(tail -> client.reader(stream, Serializers.utf8())
-                        .until(tail)
-                        .events()
-                        .map(event -> event.value())
-                        .toList())
-                .doOnSuccess(events -> assertThat(events).as("%s", stream).containsExactly(event(number)))
-                .ignoreElement();
     }
 
     /** Like real entity IDs, the names are not created in order. */
@@ -205,10 +194,10 @@ final class ManyStreamsIT {
         return new StreamName(SCOPE, "device-" + Integer.toHexString(number * 0x9E3779B9));
     }
 
-    /** Returns 100 bytes. */
+    /** Returns the number and 100 bytes. */
     private static String event(int number) {
         byte[] bytes = new byte[75];
         new Random(number).nextBytes(bytes);
-        return Base64.getEncoder().encodeToString(bytes);
+        return number + " " + Base64.getEncoder().encodeToString(bytes);
     }
 }

@@ -3,18 +3,27 @@ package io.headrace.verticles.it;
 
 import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.ClientOptions;
-import io.headrace.client.EventWriter;
+import io.headrace.client.ConsumerOptions;
+import io.headrace.client.Event;
+import io.headrace.client.EventConsumer;
+import io.headrace.client.EventStore;
+import io.headrace.client.FailurePolicy;
+import io.headrace.client.HandlerException;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.PositionConflictException;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
+import io.headrace.client.admin.DeadLetterStream;
+import io.headrace.client.admin.ReplayOptions;
 import io.headrace.codecs.name.Names;
 import io.headrace.testkit.process.ClusterLayout;
 import io.headrace.testkit.process.ClusterSpec;
@@ -23,7 +32,6 @@ import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
-import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
 import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
@@ -62,6 +70,7 @@ final class OrderApplicationIT {
     Path temporary;
 
     private HeadraceClient client;
+    private EventStore<String> orders;
     private BrowserPage page;
 
     @AfterEach
@@ -72,7 +81,7 @@ final class OrderApplicationIT {
     }
 
     @Test
-    void showsExactTotalsAfterRacesRedeploymentFailoverAndDeletion() throws Exception {
+    void showsExactTotalsAfterRacesDeletionDeadLettersRestoreAndFailover() throws Exception {
         Optional<Path> browser = ExternalProgram.findBrowser();
         requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
         PageServer site = closeLater(new PageServer());
@@ -86,6 +95,7 @@ final class OrderApplicationIT {
                 .map(node -> URI.create("tcp://" + node.controller()))
                 .toArray(URI[]::new));
         client = closeLater(HeadraceClient.connect(options));
+        orders = client.eventStore(Serializers.utf8());
         createResources();
         Vertx vertx = Vertx.vertx();
         resources.push(() -> vertx.close().await());
@@ -104,7 +114,7 @@ final class OrderApplicationIT {
         assertPageEqualsReplay();
 
         TestObserver<Void> racing = race(1).repeat(3).test();
-        deploy(vertx, projection, options);
+        String second = deploy(vertx, projection, options);
         vertx.undeploy(first).await();
         racing.await().assertComplete();
         StreamName deleted = new StreamName(SCOPE, "order-0");
@@ -112,6 +122,31 @@ final class OrderApplicationIT {
                 .sealStream(deleted)
                 .andThen(client.administration().deleteStream(deleted))
                 .blockingGet();
+        assertPageEqualsReplay();
+
+        vertx.undeploy(second).await();
+        DeadLetterStream letters = writeDeadLetters();
+        String third = deploy(vertx, projection, options);
+        race(1).blockingAwait();
+        assertThat(letters.replay(ReplayOptions.defaults()).blockingGet().replayed())
+                .isEqualTo(3 * ORDERS_PER_ROUND);
+        assertPageEqualsReplay();
+
+        String server = nodes.get(1).controller();
+        String archive = temporary.resolve("archive").toUri().toString();
+        run("mirror", "--from", server, "--to", archive, SCOPE);
+        Map<String, Long> backedUp = Map.copyOf(totals);
+        race(1).andThen(race(2)).blockingAwait();
+        assertPageEqualsReplay();
+        vertx.undeploy(third).await();
+        run("scope", "delete", "--recursive", SCOPE, "--controller", server);
+        run("mirror", "--from", archive, "--to", server, SCOPE);
+        run("mirror", "release", "--quiet", "1ms", "--from", archive, "--to", server, SCOPE);
+        totals.keySet().retainAll(backedUp.keySet());
+        deploy(vertx, projection, options);
+        // The deletion of the table has ended the page's watch.
+        page.evaluate("location.reload()");
+        race(1).blockingAwait();
         assertPageEqualsReplay();
 
         AtomicBoolean isKilled = new AtomicBoolean();
@@ -134,6 +169,30 @@ final class OrderApplicationIT {
         client.readerGroups(SCOPE)
                 .create("totals", ReaderGroupConfiguration.of(new StreamName(SCOPE, "all")))
                 .blockingGet();
+    }
+
+    /** Lets a faulty version of the projection fail on one round of events. */
+    private DeadLetterStream writeDeadLetters() {
+        StreamName failed = new StreamName("errors", "orders");
+        client.administration().createScope(failed.scope()).blockingGet();
+        client.administration()
+                .createStream(failed, StreamConfiguration.fixed(1))
+                .blockingGet();
+        EventConsumer faulty = client.readerGroups(SCOPE)
+                .group("totals")
+                .reader("faulty", Serializers.utf8())
+                .with(ConsumerOptions.defaults().withFailurePolicy(FailurePolicy.deadLetter(failed)))
+                .handle(event -> Completable.error(HandlerException.permanent(new IllegalStateException("faulty"))));
+        race(1).blockingAwait();
+        awaitGroup();
+        faulty.close().blockingAwait();
+        return client.deadLetters(failed);
+    }
+
+    private void run(String... arguments) throws InterruptedException {
+        try (ServerProcess command = ServerProcess.start(temporary, arguments)) {
+            assertThat(command.awaitExit()).as("%s", command.errorLines()).isZero();
+        }
     }
 
     private Class<?> compileProjection() throws Exception {
@@ -159,31 +218,34 @@ final class OrderApplicationIT {
     }
 
     private Completable append(StreamName order, int amount) {
-        EventWriter<String> writer = client.writer(order, Serializers.utf8());
-        List<StreamRecord<String>> events = List.of(StreamRecord.of(Integer.toString(amount)));
-        return writer.writeFirst(events)
-                .onErrorResumeNext(cause -> cause instanceof PositionConflictException conflict
-                        ? writer.writeAt(conflict.actual(), events)
-                        : Single.error(cause))
+        return orders.read(order)
+                .flatMap(read -> orders.appendAfter(read, List.of(StreamRecord.of(Integer.toString(amount)))))
                 .retry(PositionConflictException.class::isInstance)
-                .ignoreElement()
-                .andThen(writer.close());
+                .ignoreElement();
     }
 
     private void assertPageEqualsReplay() throws InterruptedException {
         for (StreamName order : client.administration().streams(SCOPE).blockingIterable()) {
             if (Names.isUserName(order.name()) && !order.name().equals("all")) {
+                List<Event<String>> events = orders.read(order).blockingGet().events();
                 totals.put(
                         order.name(),
-                        client.reader(order, Serializers.utf8())
-                                .until(client.administration().tail(order).blockingGet())
-                                .events()
-                                .reduce(0L, (total, event) -> total + Long.parseLong(event.value()))
-                                .blockingGet());
+                        events.stream()
+                                .mapToLong(event -> Long.parseLong(event.value()))
+                                .sum());
             }
         }
+        awaitGroup();
+        String expected = totals.entrySet().stream()
+                .map(total -> total.getKey() + ": " + total.getValue())
+                .sorted()
+                .collect(Collectors.joining("\n"));
+        page.await("document.querySelector('pre')?.textContent === " + Json.encode(expected));
+    }
+
+    private void awaitGroup() {
         eventually(
-                "the projection catches up",
+                "the group catches up",
                 () -> client.readerGroups(SCOPE)
                                 .group("totals")
                                 .lag()
@@ -191,11 +253,6 @@ final class OrderApplicationIT {
                                 .get(SCOPE + "/all")
                                 .bytes()
                         == 0);
-        String expected = totals.entrySet().stream()
-                .map(total -> total.getKey() + ": " + total.getValue())
-                .sorted()
-                .collect(Collectors.joining("\n"));
-        page.await("document.querySelector('pre').textContent === " + Json.encode(expected));
     }
 
     private <T extends AutoCloseable> T closeLater(T resource) {
