@@ -236,7 +236,7 @@ public final class Administration {
         return resources.loop().single(() -> resources
                 .streams()
                 .skipExpired(cut.stream(), cut.offsets())
-                .map(offsets -> new StreamCut(cut.stream(), offsets)));
+                .map(offsets -> new StreamCut(cut.stream(), offsets).withHistory(cut.history())));
     }
 
     /**
@@ -321,18 +321,17 @@ public final class Administration {
      * exist.
      */
     public Single<StreamCut> head(StreamName stream) {
-        return resources
-                .loop()
-                .single(() -> resources.streams().head(stream))
-                .map(offsets -> new StreamCut(stream, offsets));
+        return resources.loop().single(() -> resources.streams().lineages().issue(stream, () -> resources
+                .streams()
+                .head(stream)));
     }
 
     /** Emits the stream cut at the current end of the stream. The cut is final if the stream is sealed. */
     public Single<StreamCut> tail(StreamName stream) {
-        return resources
-                .loop()
-                .single(() -> SegmentOperations.tailOffsets(resources, stream))
-                .map(offsets -> new StreamCut(stream, offsets));
+        return resources.loop().single(() -> resources
+                .streams()
+                .lineages()
+                .issue(stream, () -> SegmentOperations.tailOffsets(resources, stream)));
     }
 
     /**
@@ -355,10 +354,13 @@ public final class Administration {
 
     /**
      * Deletes all data before the cut. Fails with {@link ConflictException} if the cut is outside the retained data or
-     * another truncation is in progress.
+     * another truncation is in progress, and with {@link LostPositionException} if it follows lost events.
      */
     public Completable truncate(StreamCut cut) {
-        return resources.loop().completable(() -> streams.truncate(cut));
+        return resources
+                .loop()
+                .completable(() ->
+                        resources.streams().lineages().checkAll(List.of(cut)).compose(valid -> streams.truncate(cut)));
     }
 
     /**

@@ -1,11 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.client.internal.read.PositionLog;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -128,6 +130,13 @@ public final class Event<T> {
      */
     public Position position() {
         return position.get();
+    }
+
+    /** Returns the {@linkplain Position#history history} of {@link #position}. For an event from a reader, this computes no position. */
+    public OptionalLong history() {
+        return position instanceof PositionLog.Snapshot snapshot
+                ? snapshot.history()
+                : position().history();
     }
 
     StreamRecord<?> metadata() {

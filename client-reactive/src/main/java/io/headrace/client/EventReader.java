@@ -122,20 +122,21 @@ public final class EventReader<T> {
      *
      * <p>Fails with {@link NotFoundException} if the stream does not exist. Fails with {@link TruncatedException} if
      * unread data has been truncated, unless {@link ReaderOptions#skipTruncated} is set. Fails with
-     * {@link DeserializationException} at an event that the serializer cannot read.
+     * {@link DeserializationException} at an event that the serializer cannot read. Fails with {@link LostPositionException} if a
+     * restore or rebuild has lost events before the start, the end, or the position that the reader has reached.
      */
     public Flowable<Event<T>> events() {
         return Flowable.fromPublisher(subscriber -> StreamSubscription.subscribe(
                 resources.get(), stream, serializer, options, from, end, filter, subscriber));
     }
 
-    /** Resolves this reader's start position to a stream cut, as of the time of subscription. */
+    /**
+     * Resolves this reader's start position to a stream cut in the current history, as of the time of subscription. Fails with
+     * {@link LostPositionException} if it follows lost events.
+     */
     public Single<StreamCut> start() {
         LoopResources loopResources = resources.get();
-        return loopResources
-                .loop()
-                .single(() -> SegmentRangeResolver.startOffsets(loopResources, stream, from))
-                .map(offsets -> new StreamCut(stream, offsets));
+        return loopResources.loop().single(() -> SegmentRangeResolver.startCut(loopResources, stream, from));
     }
 
     /**
@@ -163,7 +164,7 @@ public final class EventReader<T> {
     }
 
     /**
-     * Emits the events in a segment range, in order.
+     * Emits the events in a segment range, in order. Like the range, their positions have no {@linkplain Position#history history}.
      *
      * @param range a range in any stream; must start and end at event boundaries
      */
@@ -171,7 +172,8 @@ public final class EventReader<T> {
         StreamName rangeStream = range.stream();
         ReadFrom start = ReadFrom.cut(new StreamCut(rangeStream, Map.of(range.segmentId(), range.fromOffset())));
         StreamCut stop = new StreamCut(rangeStream, Map.of(range.segmentId(), range.toOffset()));
-        return new EventReader<>(resources, rangeStream, serializer, options, start, stop).events();
+        return Flowable.fromPublisher(subscriber -> StreamSubscription.subscribeWithoutHistory(
+                resources.get(), serializer, options, start, stop, subscriber));
     }
 
     /**

@@ -122,8 +122,8 @@ public final class EventWriter<T> {
 
     /**
      * Writes records atomically if a one-segment stream ends at the expected position, and emits the position after them.
-     * Fails with {@link PositionConflictException} if it ends elsewhere or was recreated, and with {@link RejectedException} if
-     * it has several segments. This method never creates the stream, and its failures do not affect other writes.
+     * Fails with {@link PositionConflictException} if it ends elsewhere, was recreated or has lost events before that position, and with
+     * {@link RejectedException} if it has several segments. This method never creates the stream, and its failures do not affect other writes.
      *
      * <p>A lost connection causes neither a duplicate nor a false conflict. After {@link ClientOptions#deadline}, the write
      * fails with {@link UnavailableException} and may have been stored; read from {@code expected} to find out.

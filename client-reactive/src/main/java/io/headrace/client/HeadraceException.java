@@ -13,6 +13,7 @@ public abstract sealed class HeadraceException extends RuntimeException
                 NotFoundException,
                 SealedException,
                 TruncatedException,
+                LostPositionException,
                 DamagedDataException,
                 DeserializationException,
                 ConflictException,

@@ -6,15 +6,18 @@ import io.headrace.codecs.name.SegmentName;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A reader's position in each of its segments.
  *
  * @param segments the per-segment positions, keyed by qualified segment name
+ * @param history see {@link StreamCut#history}; empty in a reader group, which stores its position on the server
  */
-public record Position(SortedMap<String, SegmentPosition> segments) {
+public record Position(SortedMap<String, SegmentPosition> segments, OptionalLong history) {
 
     /**
      * A reader's position in one segment.
@@ -31,6 +34,12 @@ public record Position(SortedMap<String, SegmentPosition> segments) {
         segments = Collections.unmodifiableSortedMap(new TreeMap<>(segments));
     }
 
+    /** Creates a position without a history. */
+    public Position(SortedMap<String, SegmentPosition> segments) {
+        this(segments, OptionalLong.empty());
+    }
+
+    /** Creates a position without a history. */
     public Position(Map<String, SegmentPosition> segments) {
         this(new TreeMap<>(segments));
     }
@@ -46,7 +55,7 @@ public record Position(SortedMap<String, SegmentPosition> segments) {
                 .filter(name ->
                         name.scope().equals(stream.scope()) && name.stream().equals(stream.name()))
                 .ifPresent(name -> offsets.put(name.id(), position.offset())));
-        return new StreamCut(stream, offsets);
+        return new StreamCut(stream, offsets, history);
     }
 
     /** Serializes this position in the Pravega-compatible binary format. */
@@ -61,5 +70,21 @@ public record Position(SortedMap<String, SegmentPosition> segments) {
      */
     public static Position fromBytes(byte[] bytes) {
         return PositionFormat.fromBytes(bytes);
+    }
+
+    @Override
+    public final boolean equals(@Nullable Object other) {
+        return other instanceof Position that && segments.equals(that.segments);
+    }
+
+    @Override
+    public final int hashCode() {
+        return segments.hashCode();
+    }
+
+    @Override
+    public final String toString() {
+        return "Position[segments=" + segments + (history.orElse(0) == 0 ? "" : ", history=" + history.getAsLong())
+                + "]";
     }
 }

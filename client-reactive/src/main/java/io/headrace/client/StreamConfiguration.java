@@ -21,6 +21,7 @@ public final class StreamConfiguration {
     private final Duration timestampTimeout;
     private final long rolloverBytes;
     private final @Nullable StreamFormat format;
+    private final StreamLineage lineage;
 
     private StreamConfiguration(
             ScalingPolicy scaling,
@@ -28,7 +29,8 @@ public final class StreamConfiguration {
             Set<String> tags,
             Duration timestampTimeout,
             long rolloverBytes,
-            @Nullable StreamFormat format) {
+            @Nullable StreamFormat format,
+            StreamLineage lineage) {
 
         this.scaling = scaling;
         this.retention = retention;
@@ -36,6 +38,7 @@ public final class StreamConfiguration {
         this.timestampTimeout = timestampTimeout;
         this.rolloverBytes = rolloverBytes;
         this.format = format;
+        this.lineage = lineage;
     }
 
     /** Returns how the segment count adapts to load. */
@@ -85,6 +88,11 @@ public final class StreamConfiguration {
         return format != null;
     }
 
+    /** Returns the stream's histories, which the server maintains. Not compared by {@link #equals}. */
+    public StreamLineage lineage() {
+        return lineage;
+    }
+
     /**
      * Returns a configuration with a fixed segment count and unlimited retention.
      *
@@ -96,27 +104,28 @@ public final class StreamConfiguration {
 
     /** Returns a configuration with the given scaling policy, unlimited retention and no tags. */
     public static StreamConfiguration of(ScalingPolicy scaling) {
-        return new StreamConfiguration(scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0, null);
+        return new StreamConfiguration(
+                scaling, new RetentionPolicy.Unlimited(), Set.of(), Duration.ZERO, 0, null, StreamLineage.ORIGINAL);
     }
 
     /** Returns a copy with the given scaling policy. */
     public StreamConfiguration withScaling(ScalingPolicy policy) {
-        return new StreamConfiguration(policy, retention, tags, timestampTimeout, rolloverBytes, format);
+        return new StreamConfiguration(policy, retention, tags, timestampTimeout, rolloverBytes, format, lineage);
     }
 
     /** Returns a copy with the given retention policy. */
     public StreamConfiguration withRetention(RetentionPolicy policy) {
-        return new StreamConfiguration(scaling, policy, tags, timestampTimeout, rolloverBytes, format);
+        return new StreamConfiguration(scaling, policy, tags, timestampTimeout, rolloverBytes, format, lineage);
     }
 
     /** Returns a copy with the given timeout, after which idle writers no longer delay watermarks. */
     public StreamConfiguration withTimestampTimeout(Duration timeout) {
-        return new StreamConfiguration(scaling, retention, tags, timeout, rolloverBytes, format);
+        return new StreamConfiguration(scaling, retention, tags, timeout, rolloverBytes, format, lineage);
     }
 
     /** Returns a copy with the given format. */
     public StreamConfiguration withFormat(StreamFormat newFormat) {
-        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, rolloverBytes, newFormat);
+        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, rolloverBytes, newFormat, lineage);
     }
 
     /**
@@ -126,12 +135,17 @@ public final class StreamConfiguration {
      */
     public StreamConfiguration withTags(String... newTags) {
         return new StreamConfiguration(
-                scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes, format);
+                scaling, retention, new TreeSet<>(Set.of(newTags)), timestampTimeout, rolloverBytes, format, lineage);
     }
 
     /** Returns a copy with the given chunk size in bytes, or 0 for the server default. */
     public StreamConfiguration withRolloverBytes(long bytes) {
-        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, bytes, format);
+        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, bytes, format, lineage);
+    }
+
+    /** Returns a copy with the given lineage. A server ignores it unless it comes from a mirror. */
+    public StreamConfiguration withLineage(StreamLineage newLineage) {
+        return new StreamConfiguration(scaling, retention, tags, timestampTimeout, rolloverBytes, format, newLineage);
     }
 
     @Override

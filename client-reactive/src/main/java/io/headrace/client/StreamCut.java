@@ -4,16 +4,20 @@ package io.headrace.client;
 import io.headrace.client.internal.format.CutFormat;
 import java.util.Collections;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A position in a stream, given as offsets in a set of segments that covers the key space.
  *
  * @param offsets byte offsets keyed by segment ID; {@link #END_OF_SEGMENT} for a segment that is entirely before the
  *     cut
+ * @param history the {@linkplain StreamLineage history} in which the cut was issued. If it is empty, the cut is accepted even if
+ *     it follows lost events. It is serialized, but not compared by {@link #equals}
  */
-public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
+public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets, OptionalLong history) {
     /** The offset that denotes the end of a sealed segment. */
     public static final long END_OF_SEGMENT = -1;
 
@@ -28,8 +32,19 @@ public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
         offsets = Collections.unmodifiableSortedMap(new TreeMap<>(offsets));
     }
 
+    /** Creates a cut without a history. */
+    public StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
+        this(stream, offsets, OptionalLong.empty());
+    }
+
+    /** Creates a cut without a history. */
     public StreamCut(StreamName stream, Map<Long, Long> offsets) {
         this(stream, new TreeMap<>(offsets));
+    }
+
+    /** Returns a copy with the given history, without checking that it belongs to it. */
+    public StreamCut withHistory(OptionalLong newHistory) {
+        return new StreamCut(stream, offsets, newHistory);
     }
 
     /** Serializes this cut in the Pravega-compatible binary format. */
@@ -58,5 +73,21 @@ public record StreamCut(StreamName stream, SortedMap<Long, Long> offsets) {
      */
     public static StreamCut parse(String text) {
         return CutFormat.parse(text);
+    }
+
+    @Override
+    public final boolean equals(@Nullable Object other) {
+        return other instanceof StreamCut that && stream.equals(that.stream) && offsets.equals(that.offsets);
+    }
+
+    @Override
+    public final int hashCode() {
+        return 31 * stream.hashCode() + offsets.hashCode();
+    }
+
+    @Override
+    public final String toString() {
+        return "StreamCut[stream=" + stream + ", offsets=" + offsets
+                + (history.orElse(0) == 0 ? "" : ", history=" + history.getAsLong()) + "]";
     }
 }

@@ -4,6 +4,7 @@ package io.headrace.formats;
 import io.headrace.client.ClosedException;
 import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceException;
+import io.headrace.client.LostPositionException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.OutOfSequenceException;
 import io.headrace.client.OverloadedException;
@@ -41,7 +42,7 @@ public final class HttpErrorMapper {
                 || failure instanceof ConflictException
                 || failure instanceof OutOfSequenceException) {
             return 409;
-        } else if (failure instanceof TruncatedException) {
+        } else if (failure instanceof TruncatedException || failure instanceof LostPositionException) {
             return 410;
         } else if (failure instanceof RejectedException) {
             return isAccessDenied(failure) ? 403 : 400;

@@ -35,7 +35,7 @@ public record SearchProgress(StreamCut tail, Map<Long, Long> searched, Map<Long,
     }
 
     String toText() {
-        return String.join(SEPARATOR, format(tail.offsets()), format(searched), format(selected));
+        return String.join(SEPARATOR, StreamCursor.of(tail).toString(), format(searched), format(selected));
     }
 
     private String format(Map<Long, Long> offsets) {

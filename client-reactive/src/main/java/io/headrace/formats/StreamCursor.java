@@ -10,8 +10,8 @@ import io.headrace.codecs.name.SegmentName;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32;
@@ -22,11 +22,15 @@ import java.util.zip.CRC32;
  * <pre>
  * cursor = "position:2" 1*("." entry) "." check
  * entry  = [segment "-"] (offset / "_")
+ * check  = [history "-"] crc
  * </pre>
  *
  * Numbers are in lower-case base 36. Segment IDs ascend, and an omitted ID is the previous one plus 1, starting at 0.
- * {@code _} marks a fully read segment. The check is the CRC-32 of the stream name and the IDs. It exposes a foreign or
+ * {@code _} marks a fully read segment. The CRC-32 covers the stream name, the IDs and the history. It exposes a foreign or
  * truncated cursor, and excludes the offsets so that a subscriber can advance them.
+ *
+ * <p>The text omits history 0, and cannot express an unknown {@linkplain StreamCut#history history}. A cursor without one must
+ * therefore get the current history before it is sent to a peer.
  */
 public final class StreamCursor {
     /** The previous format continues in base64url, which has no dots. */
@@ -41,12 +45,14 @@ public final class StreamCursor {
     private final long[] segments;
 
     private final long[] offsets;
+    private final OptionalLong history;
     private final String check;
 
-    private StreamCursor(StreamName stream, long[] segments, long[] offsets, String check) {
+    private StreamCursor(StreamName stream, long[] segments, long[] offsets, OptionalLong history, String check) {
         this.stream = stream;
         this.segments = segments;
         this.offsets = offsets;
+        this.history = history;
         this.check = check;
     }
 
@@ -55,7 +61,12 @@ public final class StreamCursor {
         long[] segments = cut.offsets().keySet().stream().mapToLong(id -> id).toArray();
         long[] offsets =
                 cut.offsets().values().stream().mapToLong(offset -> offset).toArray();
-        return new StreamCursor(cut.stream(), segments, offsets, checkOf(cut.stream(), segments));
+        return new StreamCursor(
+                cut.stream(),
+                segments,
+                offsets,
+                cut.history(),
+                checkOf(cut.stream(), segments, cut.history().orElse(0)));
     }
 
     /** Creates a cursor at the position after an event. */
@@ -64,13 +75,15 @@ public final class StreamCursor {
         return of(event.position().toStreamCut(new StreamName(segment.scope(), segment.stream())));
     }
 
-    private static String checkOf(StreamName stream, long[] segments) {
+    private static String checkOf(StreamName stream, long[] segments, long history) {
         ByteBuffer ids = ByteBuffer.allocate(Long.BYTES * segments.length);
         ids.asLongBuffer().put(segments);
         CRC32 crc = new CRC32();
         crc.update(stream.toString().getBytes(StandardCharsets.UTF_8));
         crc.update(ids);
-        return Long.toString(crc.getValue(), RADIX);
+        String prefix = history == 0 ? "" : Long.toUnsignedString(history, RADIX) + '-';
+        crc.update(prefix.getBytes(StandardCharsets.UTF_8));
+        return prefix + Long.toString(crc.getValue(), RADIX);
     }
 
     /**
@@ -97,15 +110,21 @@ public final class StreamCursor {
             }
             previous = segments[i];
         }
-        String check = checkOf(stream, segments);
-        if (!check.equals(entries[segments.length])) {
+        String check = entries[segments.length];
+        long history = check.indexOf('-') < 0 ? 0 : Long.parseUnsignedLong(check, 0, check.indexOf('-'), RADIX);
+        if (!check.equals(checkOf(stream, segments, history))) {
             throw new IllegalArgumentException("cursor is incomplete or belongs to another stream");
         }
-        return new StreamCursor(stream, segments, offsets, check);
+        return new StreamCursor(stream, segments, offsets, OptionalLong.of(history), check);
     }
 
     public StreamCursor copy() {
-        return new StreamCursor(stream, segments, offsets.clone(), check);
+        return new StreamCursor(stream, segments, offsets.clone(), history, check);
+    }
+
+    /** See {@link StreamCut#history}. */
+    public OptionalLong history() {
+        return history;
     }
 
     /** Returns the number of segments. */
@@ -172,18 +191,18 @@ public final class StreamCursor {
         for (int i = 0; i < segments.length; i++) {
             byId.put(segments[i], offsets[i]);
         }
-        return new StreamCut(stream, byId);
+        return new StreamCut(stream, byId, history);
     }
 
     /** Returns the equivalent reader position, without key ranges. */
     public Position toPosition() {
-        Map<String, SegmentPosition> byName = new TreeMap<>();
+        SortedMap<String, SegmentPosition> byName = new TreeMap<>();
         for (int i = 0; i < segments.length; i++) {
             byName.put(
                     SegmentName.of(stream.scope(), stream.name(), segments[i]).qualified(),
                     new SegmentPosition(offsets[i], Optional.empty()));
         }
-        return new Position(byName);
+        return new Position(byName, history);
     }
 
     @Override

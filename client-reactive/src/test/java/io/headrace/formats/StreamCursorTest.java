@@ -8,7 +8,9 @@ import io.headrace.client.ReadFrom;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -17,11 +19,28 @@ final class StreamCursorTest {
     private static final StreamCut CUT =
             new StreamCut(STREAM, Map.of(0L, 35L, 1L, -1L, (1L << 32) + 5, 0L, (1L << 32) + 6, 36L));
     private static final String TEXT = "position:2.z._.1z141z9-0.10.1ekk4sb";
+    private static final String RECOVERED_TEXT = "position:2.z._.1z141z9-0.10.1z-1wpxuez";
 
     @Test
     void matchesTestVector() {
         assertThat(StreamCursor.of(CUT)).hasToString(TEXT);
         assertThat(StreamCursor.parse(STREAM, TEXT).toCut()).isEqualTo(CUT);
+    }
+
+    @Test
+    void keepsHistoryInCheck() {
+        assertThat(StreamCursor.of(CUT.withHistory(OptionalLong.of(0)))).hasToString(TEXT);
+        assertThat(StreamCursor.parse(STREAM, TEXT).history()).hasValue(0);
+
+        assertThat(StreamCursor.of(CUT.withHistory(OptionalLong.of(71)))).hasToString(RECOVERED_TEXT);
+        assertThat(ReadPositionFormat.parseExact(STREAM, RECOVERED_TEXT).history())
+                .hasValue(71);
+        for (String altered : List.of(
+                RECOVERED_TEXT.replace(".1z-", "."),
+                RECOVERED_TEXT.replace(".1z-", ".1y-"),
+                TEXT.replace(".1ekk", ".0-1ekk"))) {
+            assertThatIllegalArgumentException().isThrownBy(() -> StreamCursor.parse(STREAM, altered));
+        }
     }
 
     @Test
@@ -39,6 +58,10 @@ final class StreamCursorTest {
     @Test
     void rejectsForeignOrTruncatedText() {
         assertThatIllegalArgumentException().isThrownBy(() -> StreamCursor.parse(StreamName.of("s/b"), TEXT));
+        for (int length = 0; length < RECOVERED_TEXT.length(); length++) {
+            String prefix = RECOVERED_TEXT.substring(0, length);
+            assertThatIllegalArgumentException().isThrownBy(() -> ReadPositionFormat.parse(STREAM, prefix));
+        }
         for (int length = 0; length < TEXT.length(); length++) {
             String prefix = TEXT.substring(0, length);
             assertThatIllegalArgumentException().isThrownBy(() -> ReadPositionFormat.parse(STREAM, prefix));

@@ -223,6 +223,7 @@ public final class Mirror {
     public Future<Void> release() {
         isStopped = true;
         MirrorTarget target = registry.target;
+        boolean isRecovery = registry.source.isBackup();
         return currentPass
                 .andThen(ended -> stop())
                 .compose(this::finishTables)
@@ -231,11 +232,13 @@ public final class Mirror {
                 .compose(same -> finishStreams())
                 .compose(same -> BoundedFanOut.forEach(
                         selection.scopes(),
-                        scope -> TargetRecovery.releaseScope(target, scope, registry.listener::onWarning)))
-                .compose(same -> BoundedFanOut.forEach(registry.internalStreams.keySet(), target::release))
+                        scope -> TargetRecovery.releaseScope(target, scope, isRecovery, registry.listener::onWarning)))
+                .compose(same -> BoundedFanOut.forEach(
+                        registry.internalStreams.keySet(), stream -> target.release(stream, isRecovery)))
                 .compose(done -> BoundedFanOut.forEach(
                         selection.scopes(), scope -> TableMirror.release(target, scope, new ArrayList<>())))
-                .compose(done -> BoundedFanOut.forEach(registry.followers.keySet(), target::release));
+                .compose(done -> BoundedFanOut.forEach(
+                        registry.followers.keySet(), stream -> target.release(stream, isRecovery)));
     }
 
     /** Copies the table changes that a regular pass can miss. Only a second scan can tell them from ongoing writes. */

@@ -77,7 +77,10 @@ record StreamMetadataSnapshot(
     Future<Void> applyTo(MirrorTarget target, StreamName stream, @Nullable StreamMetadataSnapshot last) {
         // A different head may belong to a recreated stream.
         boolean isSameHead = last != null && last.head.equals(head);
-        boolean isConfigured = isSameHead && last != null && last.settings.equals(settings);
+        boolean isConfigured = isSameHead
+                && last != null
+                && last.settings.equals(settings)
+                && last.settings.lineage().equals(settings.lineage());
         boolean isUntruncated = head.entrySet().stream()
                 .allMatch(entry -> SegmentName.epochOf(entry.getKey()) == 0 && entry.getValue() == 0);
         return unless(isConfigured, () -> target.configure(stream, settings))

@@ -54,9 +54,10 @@ public final class TargetRecovery {
     private Future<List<String>> release(Collection<String> scopes) {
         List<String> tables = new ArrayList<>();
         return BoundedFanOut.forEach(scopes, this::inspectScope)
-                .compose(done -> BoundedFanOut.forEach(scopes, scope -> releaseScope(target, scope, warnings::add)))
+                .compose(done ->
+                        BoundedFanOut.forEach(scopes, scope -> releaseScope(target, scope, true, warnings::add)))
                 .compose(done -> BoundedFanOut.forEach(scopes, scope -> TableMirror.release(target, scope, tables)))
-                .compose(done -> BoundedFanOut.forEach(ownedStreams, target::release))
+                .compose(done -> BoundedFanOut.forEach(ownedStreams, stream -> target.release(stream, true)))
                 .map(done -> {
                     if (ownedStreams.isEmpty() && tables.isEmpty()) {
                         throw new ConflictException("the target has no streams or tables from this mirror in "
@@ -70,8 +71,8 @@ public final class TargetRecovery {
     }
 
     /** Applies the settings that the target has stored for a scope, or warns that it cannot. */
-    static Future<Void> releaseScope(MirrorTarget target, String scope, Consumer<String> warnings) {
-        return target.releaseScope(scope).map(isApplied -> {
+    static Future<Void> releaseScope(MirrorTarget target, String scope, boolean isRecovery, Consumer<String> warnings) {
+        return target.releaseScope(scope, isRecovery).map(isApplied -> {
             if (!isApplied) {
                 warnings.accept(
                         "the combined stream of scope " + scope

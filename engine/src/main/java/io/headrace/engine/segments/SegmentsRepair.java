@@ -3,12 +3,14 @@ package io.headrace.engine.segments;
 
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -51,6 +53,10 @@ public final class SegmentsRepair {
     private final ChunkRecovery recovery;
     private final Map<Long, Long> recoveredBytes = new HashMap<>();
     private final Set<Long> recreated = new HashSet<>();
+
+    /** The end of the last loss that an earlier rebuild has left in a segment. */
+    private final Map<Long, Long> earlierLossEnds = new HashMap<>();
+
     private final long epoch;
     private final long nowMillis;
     private final BiConsumer<String, String> findings;
@@ -126,6 +132,7 @@ public final class SegmentsRepair {
     public void discardLog(long id, Predicate<String> isStored) {
         Segment segment = Objects.requireNonNull(state.find(id));
         recovery.inspect(segment);
+        losses(segment, 0, segment.length).forEach(loss -> earlierLossEnds.merge(id, loss.to(), Math::max));
         ExtentList extents = segment.extents;
         if (extents == null) {
             return;
@@ -267,6 +274,28 @@ public final class SegmentsRepair {
             state.repair(new SegmentRecord.Truncate(segment.id, nowMillis, from));
             setAttribute(segment, mark, from);
         }
+    }
+
+    /**
+     * Returns the offset after which this rebuild has recovered nothing of a segment, or empty if the segment is sealed and has
+     * all its last events.
+     *
+     * @param isLogDiscarded whether {@link #discardLog} was called
+     */
+    public OptionalLong recoveredEnd(String name, boolean isLogDiscarded) {
+        state.trimAll();
+        Segment segment = state.find(name);
+        if (segment == null) {
+            return OptionalLong.of(0);
+        }
+        long floor = isLogDiscarded ? earlierLossEnds.getOrDefault(segment.id, 0L) : segment.length;
+        List<DamagedRange> lastFirst = new ArrayList<>(losses(segment, 0, segment.length));
+        lastFirst.sort(Comparator.comparingLong(DamagedRange::from).reversed());
+        long end = segment.length;
+        for (DamagedRange loss : lastFirst) {
+            end = loss.to() < end ? end : Math.max(floor, loss.from());
+        }
+        return segment.sealed && end == segment.length ? OptionalLong.empty() : OptionalLong.of(end);
     }
 
     /** Returns whether a segment exists and has no known loss. */

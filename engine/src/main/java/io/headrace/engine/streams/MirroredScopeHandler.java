@@ -90,6 +90,9 @@ final class MirroredScopeHandler {
 
     static void release(StreamCommand.ReleaseScope command, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         ScopeData scope = c.state().scope(command.scope());
+        if (command.isRecovery()) {
+            LineageRecorder.markRestored(command.scope(), c);
+        }
         Row.MirroredScopeRow stored = scope == null ? null : scope.mirrored;
         if (stored == null || !stored.mirror().equals(command.mirror())) {
             c.reply(replyTo, new StreamReply.ScopeMirrored(false));

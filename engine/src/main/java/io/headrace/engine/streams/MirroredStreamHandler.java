@@ -82,6 +82,7 @@ final class MirroredStreamHandler implements Workflow {
         register(Seal.class, (command, stream, step, replyTo, c) -> seal(command, stream, replyTo, c));
         register(Release.class, (command, stream, step, replyTo, c) -> {
             CombinedStreamManager.checkRelease(stream, c.state());
+            LineageRecorder.onReleased(stream, step.lengths(), c);
             begin(command, new ReleaseStream(), replyTo, c);
         });
         steps.check();
@@ -192,6 +193,7 @@ final class MirroredStreamHandler implements Workflow {
         List<Epoch> history;
         try {
             history = MirroredEpochs.history(begin.history());
+            LineageRecorder.checkCopy(begin.lineage(), c);
         } catch (IllegalArgumentException e) {
             c.fail(replyTo, Code.INVALID_ARGUMENT, "cannot mirror stream " + name + ": " + e.getMessage());
             return;
@@ -202,6 +204,9 @@ final class MirroredStreamHandler implements Workflow {
         c.put(new MirrorRow(name, command.mirror()));
         c.put(new ConfigurationRow(name, begin.configuration()));
         c.put(new EpochRow(name, history.get(0)));
+        if (begin.lineage() != null) {
+            c.put(new Row.LineageRow(name, begin.lineage()));
+        }
         if (hasExpiredEpochs) {
             c.put(new HistoryStartRow(name, history.get(1).number()));
         }
@@ -245,7 +250,10 @@ final class MirroredStreamHandler implements Workflow {
         ConfigurationRow current = new ConfigurationRow(stream.name(), stream.configuration);
         if (!requested.isValid()) {
             throw new IllegalArgumentException("a configuration setting is out of range");
-        } else if (requested.equals(stream.configuration)) {
+        }
+        LineageRecorder.checkCopy(step.lineage(), c);
+        LineageRecorder.copy(stream, step.lineage(), c);
+        if (requested.equals(stream.configuration)) {
             c.reply(replyTo, state(stream));
         } else if (!c.quota().allows(new ConfigurationRow(stream.name(), requested), current)) {
             c.failQuotaExceeded(replyTo);

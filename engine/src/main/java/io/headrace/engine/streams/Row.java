@@ -5,6 +5,7 @@ import io.headrace.engine.calls.CallStamp.Progress;
 import io.headrace.engine.codec.Since;
 import io.headrace.engine.codec.TypeId;
 import io.headrace.engine.streams.api.CombinedStream;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.ScalingVerdict;
@@ -413,4 +414,16 @@ sealed interface Row {
      */
     @TypeId(31)
     record EmptySinceRow(StreamName name, long sinceMillis) implements Row, OfStream {}
+
+    /** The histories of a stream that was recovered, or created after a recovery; see {@link LineageRecorder}. */
+    @TypeId(35)
+    record LineageRow(StreamName name, Lineage lineage) implements Row, OfStream {}
+
+    /** Marks a scope that may have lost streams in a restore. */
+    @TypeId(36)
+    record RestoredScopeRow(String scope) implements Row, InScope {}
+
+    /** Marks a partition that may have lost streams and scopes in a rebuild. */
+    @TypeId(37)
+    record RebuiltRow() implements Row {}
 }

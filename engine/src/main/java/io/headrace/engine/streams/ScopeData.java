@@ -17,6 +17,9 @@ final class ScopeData {
     Row.@Nullable CombinedStreamRow combined;
     Row.@Nullable MirroredScopeRow mirrored;
 
+    /** See {@link Row.RestoredScopeRow}. */
+    boolean isRestored;
+
     /** The number of streams, including internal ones. */
     long allStreams;
 

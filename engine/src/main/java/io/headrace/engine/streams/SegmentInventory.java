@@ -5,6 +5,7 @@ import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.ExpectedSegment.Sealing;
 import io.headrace.engine.segments.SegmentsRepair;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamCut;
@@ -24,7 +25,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +117,37 @@ public final class SegmentInventory {
             }
         }
         return aborted;
+    }
+
+    /**
+     * Starts a new history in each stream that may have lost events. A mirrored stream gets them from its source again. Nothing is
+     * logged: the caller stores the result as a checkpoint.
+     *
+     * @param isRebuilt whether this partition is rebuilt, so that it may have lost scaling operations and whole streams
+     * @param mayLackEvents tests a segment name
+     * @param ends returns the {@linkplain Lineage.Fork#end end} of a segment, given its name
+     * @return whether the state has changed
+     */
+    public boolean forkStreams(
+            boolean isRebuilt, Predicate<String> mayLackEvents, ToLongFunction<String> ends, RandomGenerator random) {
+        boolean[] hasChanged = {isRebuilt};
+        if (isRebuilt) {
+            state.put(new Row.RebuiltRow());
+        }
+        for (String scope : state.scopes.keySet()) {
+            forEachStream(scope, stream -> {
+                StreamName name = stream.name();
+                boolean isAffected = isRebuilt
+                        || LineageRecorder.currentSegments(stream).stream()
+                                .anyMatch(id -> mayLackEvents.test(SegmentNames.segment(name, id)));
+                if (isAffected && name.isUserStream() && stream.isLocallyManaged()) {
+                    state.put(LineageRecorder.fork(
+                            stream, id -> ends.applyAsLong(SegmentNames.segment(name, id)), random));
+                    hasChanged[0] = true;
+                }
+            });
+        }
+        return hasChanged[0];
     }
 
     /** Returns the combined streams. */

@@ -62,6 +62,8 @@ final class StateSizeEstimator {
                 || row instanceof Row.EmptySinceRow
                 || row instanceof Row.StreamCountRow
                 || row instanceof Row.PagingRow
+                || row instanceof Row.RestoredScopeRow
+                || row instanceof Row.RebuiltRow
                 || row instanceof RetiredRow
                 || row instanceof RetiredTableRow
                 || row instanceof CallerRow

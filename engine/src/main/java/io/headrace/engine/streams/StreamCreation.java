@@ -188,6 +188,7 @@ final class StreamCreation implements Workflow {
         c.put(new StreamRow(name, StreamState.CREATING, c.now(), 0, 1));
         c.put(new ConfigurationRow(name, configuration));
         c.put(new EpochRow(name, new Epoch(0, 0, c.now(), segments)));
+        LineageRecorder.onCreated(name, c);
         if (!name.isMark() && c.state().stream(name.mark()) == null) {
             c.put(new Row.DeferredMarkRow(name));
         }

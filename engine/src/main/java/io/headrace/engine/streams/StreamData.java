@@ -11,6 +11,7 @@ import io.headrace.engine.streams.Row.TransactionRow;
 import io.headrace.engine.streams.Row.TruncationRow;
 import io.headrace.engine.streams.Row.VerdictRow;
 import io.headrace.engine.streams.Row.WriterRow;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.ScalingPolicy;
 import io.headrace.engine.streams.api.StreamConfiguration;
 import io.headrace.engine.streams.api.StreamCut;
@@ -88,6 +89,10 @@ final class StreamData {
     /** The mirror with exclusive write access, or null if the stream is not mirrored or has been released. */
     @Nullable
     UUID mirror;
+
+    /** Null if the stream is in history 0. */
+    @Nullable
+    Lineage lineage;
 
     StreamData(StreamRow row) {
         this.row = row;
@@ -236,6 +241,7 @@ final class StreamData {
         acceptIfPresent(mark, consumer);
         acceptIfPresent(emptySince, consumer);
         acceptIfPresent(mirrorRow(), consumer);
+        acceptIfPresent(lineageRow(), consumer);
         acceptIfPresent(workRow(), consumer);
         if (hasDeferredMark) {
             consumer.accept(new Row.DeferredMarkRow(name));
@@ -254,6 +260,11 @@ final class StreamData {
     @Nullable
     Row mirrorRow() {
         return mirror == null ? null : new Row.MirrorRow(name(), mirror);
+    }
+
+    @Nullable
+    Row lineageRow() {
+        return lineage == null ? null : new Row.LineageRow(name(), lineage);
     }
 
     @Nullable

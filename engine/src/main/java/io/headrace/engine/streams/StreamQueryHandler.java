@@ -50,7 +50,11 @@ final class StreamQueryHandler {
                     stream == null
                             ? notFound(query)
                             : new Configuration(
-                                    query.stream(), stream.configuration, Identities.of(c.state(), stream)));
+                                    query.stream(),
+                                    stream.configuration,
+                                    Identities.of(c.state(), stream),
+                                    stream.lineage,
+                                    !stream.isLocallyManaged()));
         });
         register(
                 commands,

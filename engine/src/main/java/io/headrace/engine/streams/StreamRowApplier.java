@@ -51,6 +51,10 @@ final class StreamRowApplier {
             stream.size.subtract(stream.mark);
             stream.mark = row;
         });
+        onPut(Row.LineageRow.class, (stream, row) -> {
+            stream.size.subtract(stream.lineageRow());
+            stream.lineage = row.lineage();
+        });
         onPut(VerdictRow.class, (stream, row) -> stream.size.subtract(stream.put(row)));
         onPut(Row.DueRow.class, (stream, row) -> stream.dueMillis = row.atMillis());
         registerRemovableRows();

@@ -51,6 +51,9 @@ final class StreamsState {
     /** Keyed by the name of a deleted stream. */
     final Map<StreamName, Row.FinalCutRow> finalCuts = new TreeMap<>();
 
+    /** See {@link Row.RebuiltRow}. */
+    boolean isRebuilt;
+
     private final CallOrder calls = new CallOrder();
     private long nextTransaction = 1;
     private long owner;
@@ -154,6 +157,8 @@ final class StreamsState {
         });
         register(Row.CombinedStreamRow.class, r -> setCombined(r.scope(), r), r -> setCombined(r.scope(), null));
         register(Row.MirroredScopeRow.class, r -> setMirrored(r.scope(), r), r -> setMirrored(r.scope(), null));
+        register(Row.RestoredScopeRow.class, r -> requireScope(r.scope()).isRestored = true);
+        register(Row.RebuiltRow.class, r -> isRebuilt = true);
         register(WorkRow.class, r -> setWork(r.subject(), r.work()), r -> setWork(r.subject(), null));
         register(CompletedRow.class, completed::put, completed::remove);
         register(CounterRow.class, r -> nextTransaction = r.next());
@@ -311,6 +316,9 @@ final class StreamsState {
         if (owner > 0) {
             consumer.accept(new OwnerRow(owner));
         }
+        if (isRebuilt) {
+            consumer.accept(new Row.RebuiltRow());
+        }
         calls.forEach(
                 (slot, caller, number, progress) -> consumer.accept(new CallerRow(slot, caller, number, progress)));
         retired.forEach((name, next) -> consumer.accept(new RetiredRow(name, next)));
@@ -344,6 +352,9 @@ final class StreamsState {
         }
         if (scope.mirrored != null) {
             consumer.accept(scope.mirrored);
+        }
+        if (scope.isRestored) {
+            consumer.accept(new Row.RestoredScopeRow(name));
         }
     }
 

@@ -4,6 +4,7 @@ package io.headrace.engine.streams;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
 import io.headrace.engine.streams.Work.Subject;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.MirrorStep;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -19,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks callers whose replies are pending. A caller is either parked until its work completes, or its command is
@@ -60,12 +62,16 @@ final class WaiterRegistry {
             estimator(
                     MirrorStep.Begin.class,
                     step -> estimateBytes(step.configuration())
+                            + estimateBytes(step.lineage())
                             + step.history().stream()
                                     .mapToLong(WaiterRegistry::payloadBytes)
                                     .sum()),
             estimator(
                     MirrorStep.Advance.class, step -> 64 + 64L * step.segments().size()),
-            estimator(MirrorStep.Configure.class, step -> estimateBytes(step.configuration())),
+            estimator(
+                    MirrorStep.Configure.class,
+                    step -> estimateBytes(step.configuration()) + estimateBytes(step.lineage())),
+            estimator(MirrorStep.Release.class, step -> step.lengths() == null ? 0 : estimateBytes(step.lengths())),
             estimator(MirrorStep.RecordWatermark.class, step -> estimateBytes(step.position())),
             estimator(MirrorStep.Truncate.class, step -> estimateBytes(step.cut())));
 
@@ -264,6 +270,14 @@ final class WaiterRegistry {
     /** Returns the estimated heap size of a command in bytes. */
     private static long estimateBytes(StreamCommand command) {
         return 1_024 + payloadBytes(command);
+    }
+
+    private static long estimateBytes(@Nullable Lineage lineage) {
+        return lineage == null
+                ? 0
+                : lineage.forks().stream()
+                        .mapToLong(fork -> 64 + estimateBytes(fork.end()))
+                        .sum();
     }
 
     private static long estimateBytes(StreamCut cut) {

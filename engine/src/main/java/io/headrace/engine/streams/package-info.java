@@ -71,6 +71,10 @@
  * and its first segment number. Segment numbers are never reused under a name, so a client recognizes a position in a
  * deleted stream of the same name by its lower segment number.
  *
+ * <p><b>Lineage.</b> A restore or rebuild does reuse segment numbers and offsets. It therefore starts a new history in each stream, and
+ * records the cut at which it left the previous one ({@code LineageRecorder}). The lineage is returned with the configuration, so mirrors
+ * and archives copy it. Clients check their positions against it; the partition does not.
+ *
  * <p><b>Mirrored streams</b> replicate a stream from another store ({@code MirroredStreamHandler}). A mirror sends the source's
  * changes as idempotent steps, one at a time. Epochs and segment IDs match the source, so its stream cuts, positions
  * and event pointers are valid on the target. Until the stream is released, only the mirror may change it, and

@@ -56,6 +56,21 @@ final class SegmentsRepairTest {
     }
 
     @Test
+    void endsRecoveredDataBeforeLossesOfThisRebuildOnly() {
+        Segment segment = reconcile(NAME, Sealing.OPEN, 0, 50, false);
+        assertThat(repair.recoveredEnd(NAME, true)).hasValue(0);
+        assertThat(repair.recoveredEnd(NAME, false)).hasValue(50);
+
+        SegmentsRepair later = new SegmentsRepair(machine, Epochs.startOfNextEra(1), 0, (name, finding) -> {});
+        later.discardLog(segment.id, chunk -> false);
+        later.reserveOffsets(NAME, 80);
+        assertThat(later.recoveredEnd(NAME, true)).hasValue(50);
+
+        reconcile("s/b/0.#epoch.0", Sealing.SEALED, 0, 0, false);
+        assertThat(repair.recoveredEnd("s/b/0.#epoch.0", true)).isEmpty();
+    }
+
+    @Test
     void renamesOrphanWithinSameSlot() {
         Segment orphan = reconcile(NAME, Sealing.OPEN, 0, 50, false);
         repair.renameIfOrphaned(orphan.id, name -> true);

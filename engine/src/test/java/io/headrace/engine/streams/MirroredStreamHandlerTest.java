@@ -12,6 +12,7 @@ import static io.headrace.engine.streams.epochs.EpochExamples.ranges;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.MirrorStep;
 import io.headrace.engine.streams.api.MirrorStep.Advance;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
@@ -30,9 +31,13 @@ import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
 import io.headrace.testkit.runner.TestTier;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +68,61 @@ class MirroredStreamHandlerTest {
         assertThat(applyStep(rig, new MirrorStep.Begin(fixed(2), List.of(history))))
                 .isEqualTo(new Mirror(MIRROR, history.length - 1));
         return rig;
+    }
+
+    private static @Nullable Lineage lineageOf(StreamsHarness rig, StreamName stream) {
+        return ((StreamReply.Configuration) rig.execute(new StreamCommand.GetStreamConfiguration(stream))).lineage();
+    }
+
+    @Test
+    void forksOnceWhenIncompleteCopyIsReleased() {
+        StreamsHarness rig = mirrored(FIRST);
+        rig.machine.setUpgraded(() -> true);
+        Lineage.Fork oldest = new Lineage.Fork(0, StreamCut.of(Map.of(0L, 1L)));
+        List<Lineage.Fork> forks =
+                new ArrayList<>(Collections.nCopies(Lineage.MAX_FORKS, new Lineage.Fork(3, oldest.end())));
+        forks.set(0, oldest);
+        applyStep(rig, new MirrorStep.Configure(fixed(2), new Lineage(5, forks)));
+
+        MirrorStep release = new MirrorStep.Release(StreamCut.of(Map.of(0L, 9L)));
+        applyStep(rig, release);
+        Lineage forked = Objects.requireNonNull(lineageOf(rig, S));
+        applyStep(rig, release);
+
+        assertThat(lineageOf(rig, S)).isEqualTo(forked);
+        assertThat(forked.history()).isPositive().isNotEqualTo(5);
+        assertThat(forked.forks())
+                .hasSize(Lineage.MAX_FORKS)
+                .doesNotContain(oldest)
+                .endsWith(new Lineage.Fork(5, StreamCut.of(Map.of(0L, 9L, 1L, Lineage.Fork.COMPLETE))));
+    }
+
+    @Test
+    void startsNewHistoriesOnlyInScopeThatMayHaveLostStreams() {
+        StreamsHarness rig = mirrored(FIRST);
+        rig.machine.setUpgraded(() -> true);
+        StreamName before = new StreamName("s", "before");
+        StreamName after = new StreamName("s", "after");
+        applyStep(rig, new MirrorStep.Release(null));
+        rig.execute(new StreamCommand.CreateStream(before, fixed(1)));
+        rig.execute(new StreamCommand.ReleaseScope("s", MIRROR, true));
+        rig.execute(new StreamCommand.CreateStream(after, fixed(1)));
+
+        assertThat(lineageOf(rig, S)).isNull();
+        assertThat(lineageOf(rig, before)).isNull();
+        assertThat(lineageOf(rig, after))
+                .matches(lineage -> lineage.isValid() && lineage.forks().isEmpty());
+    }
+
+    @Test
+    void storesNoLineageBeforeUpgrade() {
+        StreamsHarness rig = mirrored(FIRST);
+        assertThat(applyStep(rig, new MirrorStep.Configure(fixed(2), new Lineage(5, List.of()))))
+                .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
+                        .contains("finish the upgrade"));
+        assertThat(applyStep(rig, new MirrorStep.Release(StreamCut.of(Map.of(0L, 9L)))))
+                .isEqualTo(new Mirror(null, 0));
+        assertThat(lineageOf(rig, S)).isNull();
     }
 
     @Test
@@ -158,12 +218,12 @@ class MirroredStreamHandlerTest {
 
         observed.add(applyStep(rig, MERGED));
         observed.add(applyStep(rig, SPLIT));
-        observed.add(applyStep(rig, new MirrorStep.Configure(fixed(1))));
+        observed.add(applyStep(rig, new MirrorStep.Configure(fixed(1), null)));
         observed.add(applyStep(rig, new MirrorStep.Truncate(cut(id(4, 2), 2, id(3, 1), 0))));
         rig.store.append(segment(4, 2), "d");
         observe(rig, observed);
 
-        observed.add(applyStep(rig, new MirrorStep.Release()));
+        observed.add(applyStep(rig, new MirrorStep.Release(null)));
         TransactionCreated transaction =
                 (TransactionCreated) rig.execute(new StreamCommand.CreateTransaction(S, 600_000));
         for (SegmentRange range : transaction.segments()) {
@@ -265,10 +325,10 @@ class MirroredStreamHandlerTest {
         assertRejected(
                 rig.execute(new StreamCommand.CreateTransaction(S, 600_000)), Code.INTERNAL, "until it is released");
         assertRejected(
-                rig.execute(new StreamCommand.MirrorStream(S, GROUP, new MirrorStep.Release())),
+                rig.execute(new StreamCommand.MirrorStream(S, GROUP, new MirrorStep.Release(null))),
                 Code.FAILED_PRECONDITION,
                 "belongs to mirror " + MIRROR);
-        applyStep(rig, new MirrorStep.Release());
+        applyStep(rig, new MirrorStep.Release(null));
         assertThat(rig.execute(new StreamCommand.SealStream(S))).isEqualTo(StreamReply.UpdateStreamStatus.SUCCESS);
         assertRejected(applyStep(rig, SPLIT), Code.FAILED_PRECONDITION, "cannot be changed by a mirror");
     }
@@ -278,7 +338,7 @@ class MirroredStreamHandlerTest {
         StreamsHarness rig = withStream(2);
         assertRejected(
                 applyStep(rig, new MirrorStep.Begin(fixed(2), List.of(FIRST))), Code.ALREADY_EXISTS, "delete it");
-        assertThat(applyStep(rig, new MirrorStep.Release())).isEqualTo(new Mirror(null, 0));
+        assertThat(applyStep(rig, new MirrorStep.Release(null))).isEqualTo(new Mirror(null, 0));
         assertRejected(
                 rig.execute(new StreamCommand.MirrorStream(new StreamName("s", "none"), MIRROR, new MirrorStep.Seal())),
                 Code.NOT_FOUND,
@@ -298,7 +358,7 @@ class MirroredStreamHandlerTest {
         rig.execute(new StreamCommand.NoteTimestamp(S, "w", 1_100, begin));
         rig.advanceTime(30_000);
         assertThat(lastMark(rig)).as("watermark while mirrored").isEqualTo(1_000);
-        applyStep(rig, new MirrorStep.Release());
+        applyStep(rig, new MirrorStep.Release(null));
         rig.advanceTime(30_000);
         assertThat(lastMark(rig)).isEqualTo(1_100);
         rig.execute(new StreamCommand.NoteTimestamp(S, "slow", 1_050, begin));
@@ -394,7 +454,7 @@ class MirroredStreamHandlerTest {
         StreamCommand list = new StreamCommand.ListReaderGroups("", 10);
 
         assertThat(rig.execute(list)).isEqualTo(new StreamReply.ReaderGroupNames(List.of()));
-        rig.execute(new StreamCommand.MirrorStream(state, MIRROR, new MirrorStep.Release()));
+        rig.execute(new StreamCommand.MirrorStream(state, MIRROR, new MirrorStep.Release(null)));
         assertThat(rig.execute(list)).isEqualTo(new StreamReply.ReaderGroupNames(List.of("s/g")));
     }
 }

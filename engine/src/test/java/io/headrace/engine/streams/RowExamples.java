@@ -35,6 +35,7 @@ import io.headrace.engine.streams.Row.WriterRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.CombinedStream;
 import io.headrace.engine.streams.api.Decision;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.Preparation;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.RetentionPolicy;
@@ -129,6 +130,9 @@ final class RowExamples {
                 new Row.PagingRow(),
                 new Row.StreamCountRow("s", 1, 1),
                 new Row.DueRow(STREAM, 1012),
+                new Row.LineageRow(STREAM, new Lineage(9, List.of(new Lineage.Fork(0, CUT)))),
+                new Row.RestoredScopeRow("s"),
+                new Row.RebuiltRow(),
                 new Row.DeferredMarkRow(STREAM),
                 new Row.EmptySinceRow(STREAM, 1013),
                 new Row.CombinedStreamRow("s", new CombinedStream("all", 4), 7, 8, true),

@@ -49,8 +49,8 @@ final class RebuildPlan implements AutoCloseable {
     private final List<SegmentsRebuild> segments = new ArrayList<>();
     private final RebuildReport report = new RebuildReport();
 
-    /** The streams partitions in which transactions were aborted. */
-    private final Set<String> withAborts = new HashSet<>();
+    /** The streams partitions in which transactions were aborted or streams were forked. */
+    private final Set<String> changed = new HashSet<>();
 
     /** The top-level directories of the storage, or null until they are needed. */
     private @Nullable Set<String> directories;
@@ -98,6 +98,9 @@ final class RebuildPlan implements AutoCloseable {
         for (SegmentInventory inventory : inventories) {
             inventory.readerGroups().forEach((group, segment) -> report.addGroup(group, repairGroup(segment)));
         }
+        for (int i = 0; i < inventories.size(); i++) {
+            forkStreams(i);
+        }
         inventories.stream()
                 .flatMap(inventory -> inventory.combinedStreams().stream())
                 .forEach(stream -> report.addFinding(
@@ -130,9 +133,23 @@ final class RebuildPlan implements AutoCloseable {
                 .abortIncompleteTransactions(
                         (segment, isPrepared) -> ownerOf(segment).mayLackEvents(segment, isPrepared))
                 .forEach((id, stream) -> {
-                    withAborts.add(streamsNames.get(index));
+                    changed.add(streamsNames.get(index));
                     report.addFinding(stream.toString(), "transaction " + id + " is aborted: it may lack events");
                 });
+    }
+
+    /** Needs no feature level, because a rebuild raises the cluster to the latest. */
+    private void forkStreams(int index) {
+        String partition = streamsNames.get(index);
+        if (inventories
+                .get(index)
+                .forkStreams(
+                        rebuilt.contains(partition),
+                        segment -> ownerOf(segment).isRebuilt(),
+                        segment -> ownerOf(segment).recoveredEnd(segment),
+                        new SecureRandom())) {
+            changed.add(partition);
+        }
     }
 
     private SegmentsRebuild ownerOf(String segment) {
@@ -185,9 +202,7 @@ final class RebuildPlan implements AutoCloseable {
     void commit(LogCreator newLogs) throws IOException, InterruptedException {
         boolean metadataRebuilt = streamsNames.stream().anyMatch(rebuilt::contains);
         for (String name : NodePartitions.names(facts)) {
-            if (rebuilt.contains(name)
-                    || withAborts.contains(name)
-                    || (metadataRebuilt && !streamsNames.contains(name))) {
+            if (rebuilt.contains(name) || changed.contains(name) || (metadataRebuilt && !streamsNames.contains(name))) {
                 Objects.requireNonNull(partitions.get(name)).commit(newLogs);
             }
         }

@@ -9,6 +9,7 @@ import io.headrace.engine.segments.ChunkInventory;
 import io.headrace.engine.segments.ExpectedSegment;
 import io.headrace.engine.segments.SegmentsMachine;
 import io.headrace.engine.segments.SegmentsRepair;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.tiering.ChunkLabel;
 import io.headrace.tiering.StorageException;
 import io.headrace.tiering.SyncChunkClient;
@@ -115,6 +116,15 @@ final class SegmentsRebuild implements ChunkInventory.PieceSource {
     /** Unless a transaction is prepared, it can have received events that nothing shows. */
     boolean mayLackEvents(String transactionSegment, boolean isPrepared) {
         return isRebuilt && !(isPrepared && partition.call(() -> repair.isIntact(transactionSegment)));
+    }
+
+    boolean isRebuilt() {
+        return isRebuilt;
+    }
+
+    /** Returns the {@linkplain Lineage.Fork#end end} of a segment's recovered data. */
+    long recoveredEnd(String segment) {
+        return partition.call(() -> repair.recoveredEnd(segment, isRebuilt)).orElse(Lineage.Fork.COMPLETE);
     }
 
     void reserveOffsets(String segment, long position) {

@@ -139,9 +139,9 @@ final class MirrorCombinedStreamTest extends CommandTest {
             ScopeConfiguration settings = ScopeConfiguration.defaults().withCombinedStream("all", 1);
             endpoints.awaitDone(() -> endpoints.target().configureScope(scope, settings));
 
-            assertThat(endpoints.await(() -> endpoints.target().releaseScope(scope)))
+            assertThat(endpoints.await(() -> endpoints.target().releaseScope(scope, false)))
                     .isFalse();
-            assertThat(endpoints.await(() -> endpoints.target().releaseScope(scope)))
+            assertThat(endpoints.await(() -> endpoints.target().releaseScope(scope, false)))
                     .isFalse();
         }
         createStream("ordinary", 1, "1");

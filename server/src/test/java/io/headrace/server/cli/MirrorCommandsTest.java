@@ -282,7 +282,7 @@ final class MirrorCommandsTest extends CommandTest {
                 new Location.Server(ClientOptions.of(other.controller())),
                 MirrorEndpoints.mirrorIdFor(backup("interrupted")))) {
             endpoints.awaitDone(
-                    () -> endpoints.target().release(new StreamName(scope, Names.readerGroupStream("readers"))));
+                    () -> endpoints.target().release(new StreamName(scope, Names.readerGroupStream("readers")), false));
         }
 
         assertThat(fails("mirror release" + mirrorArgs(backup("interrupted"), secondary())))

@@ -10,6 +10,7 @@ import io.headrace.client.Delivery;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.Transaction;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -188,6 +190,8 @@ final class ClusterRebuildTest {
         cluster.expect(0, "stream scale shop/orders --segments 2");
         cluster.createStream("shop/later");
         cluster.expect(0, "kvt create shop/prices");
+        StreamCut recovered = tail("shop/orders");
+        StreamCut lost = new StreamCut(StreamName.of("shop/later"), Map.of(0L, 17L)).withHistory(recovered.history());
         loseLogs(SEGMENTS, earlier);
 
         assertThat(cluster.expect(1, rebuild + " --partition segments-0")).contains("add --partition segments-1");
@@ -201,6 +205,10 @@ final class ClusterRebuildTest {
         cluster.expect(0, "kvt put shop/prices tea 3");
         cluster.writeAndFlush("shop/later", 300, 310);
         assertThat(cluster.expect(0, "read shop/later")).isEqualTo(events(300, 310));
+        assertThat(cluster.expect(0, "read shop/orders --from cut:" + recovered.toText()))
+                .isEqualTo(events(200, 201));
+        assertThat(cluster.expect(1, "read shop/later --from cut:" + lost.toText()))
+                .contains("was restored or rebuilt");
         cluster.expect(0, "verify");
     }
 
@@ -208,8 +216,10 @@ final class ClusterRebuildTest {
     void adjustsCurrentSegmentsToOlderStreams() throws Exception {
         Path earlier = restartAndCopyCheckpoints();
         cluster.write("shop/orders", 100, 200);
+        StreamCut recovered = tail("shop/orders");
         cluster.expect(0, "stream scale shop/orders --segments 2");
         cluster.write("shop/orders", 900, 910);
+        StreamCut lost = tail("shop/orders");
         cluster.createStream("shop/later");
         cluster.writeAndFlush("shop/later", 910, 920);
         loseLogs("streams-0", earlier);
@@ -224,10 +234,20 @@ final class ClusterRebuildTest {
         cluster.expect(0, "stream scale shop/orders --segments 2");
         cluster.write("shop/orders", 300, 301);
         assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 301));
+        assertThat(cluster.expect(0, "read shop/orders --from cut:" + recovered.toText()))
+                .isEqualTo(events(200, 301));
+        assertThat(cluster.expect(1, "read shop/orders --from cut:" + lost.toText()))
+                .contains("was restored or rebuilt");
         cluster.createStream("shop/later");
         assertThat(cluster.expect(0, "read shop/later")).isEmpty();
         cluster.expect(0, "verify");
         assertThat(cluster.isInChunk("event-915")).isTrue();
+    }
+
+    private StreamCut tail(String stream) {
+        try (HeadraceClient client = connect()) {
+            return client.administration().tail(StreamName.of(stream)).blockingGet();
+        }
     }
 
     private HeadraceClient connect() {

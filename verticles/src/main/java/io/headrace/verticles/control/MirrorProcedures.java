@@ -7,7 +7,9 @@ import io.headrace.codecs.control.CreateReaderGroupResponse;
 import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorState;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
+import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamInfo;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.MirrorStep;
 import io.headrace.engine.streams.api.SegmentRange;
 import io.headrace.engine.streams.api.StreamCommand;
@@ -15,6 +17,7 @@ import io.headrace.engine.streams.api.StreamCut;
 import io.headrace.engine.streams.api.StreamReply;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Procedures that replicate changes from a mirror's source to this server. */
 final class MirrorProcedures {
@@ -66,8 +69,11 @@ final class MirrorProcedures {
                         FromProto.configuration(request.getBegin().getConfiguration()),
                         request.getBegin().getHistoryList().stream()
                                 .map(MirrorProcedures::epoch)
-                                .toList());
-            case CONFIGURE -> new MirrorStep.Configure(FromProto.configuration(request.getConfigure()));
+                                .toList(),
+                        lineage(request.getBegin().getConfiguration()));
+            case CONFIGURE ->
+                new MirrorStep.Configure(
+                        FromProto.configuration(request.getConfigure()), lineage(request.getConfigure()));
             case ADVANCE -> epoch(request.getAdvance());
             case SKIP ->
                 new MirrorStep.Skip(
@@ -79,10 +85,24 @@ final class MirrorProcedures {
                         request.getNote().getUpper(),
                         StreamCut.of(request.getNote().getPositionMap()));
             case SEAL -> new MirrorStep.Seal();
-            case RELEASE -> new MirrorStep.Release();
+            case RELEASE ->
+                new MirrorStep.Release(
+                        request.hasRecovery()
+                                ? StreamCut.of(request.getRecovery().getLengthsMap())
+                                : null);
             case STEP_NOT_SET ->
                 throw new IllegalArgumentException("mirror step is missing or not supported by this version");
         };
+    }
+
+    private static @Nullable Lineage lineage(StreamConfig config) {
+        return config.hasLineage()
+                ? new Lineage(
+                        config.getLineage().getHistory(),
+                        config.getLineage().getForksList().stream()
+                                .map(fork -> new Lineage.Fork(fork.getHistory(), StreamCut.of(fork.getEndMap())))
+                                .toList())
+                : null;
     }
 
     private static MirrorStep.Advance epoch(MirrorEpoch epoch) {

@@ -99,7 +99,7 @@ final class OpenStreamHandler implements Procedure.Body<OpenStreamRequest, Opene
         Future<StreamReply.Configuration> configuration =
                 submit(new StreamCommand.GetStreamConfiguration(stream), StreamReply.Configuration.class);
         return segments.compose(current -> configuration.map(found -> OpenedStream.newBuilder()
-                .setConfiguration(ToProto.configuration(found.stream(), found.configuration()))
+                .setConfiguration(ToProto.configuration(found))
                 .addAllSegments(ToProto.ranges(info, current.segments()).getSegmentRangesList())
                 .setUpgraded(streams.featureLevel().supports(FeatureLevel.V0_5))));
     }

@@ -153,7 +153,7 @@ final class ScopeProcedures {
         ScopeConfig config = request.getConfig();
         UUID mirror = MirrorProcedures.parseId(request.getMirror());
         return request.getRelease()
-                ? new StreamCommand.ReleaseScope(config.getScope(), mirror)
+                ? new StreamCommand.ReleaseScope(config.getScope(), mirror, request.getIsRecovery())
                 : new StreamCommand.MirrorScope(
                         config.getScope(), mirror, settingsOf(config), combinedStreamOf(config));
     }

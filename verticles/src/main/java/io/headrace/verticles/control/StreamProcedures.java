@@ -104,7 +104,7 @@ final class StreamProcedures {
                         config,
                         request -> new StreamCommand.GetStreamConfiguration(FromProto.stream(request)),
                         StreamReply.Configuration.class,
-                        (request, reply) -> ToProto.configuration(reply.stream(), reply.configuration())),
+                        (request, reply) -> ToProto.configuration(reply)),
                 command(
                         target,
                         "getStreamIdentity",

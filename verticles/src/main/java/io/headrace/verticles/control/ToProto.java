@@ -13,6 +13,7 @@ import io.headrace.codecs.control.StreamInfo;
 import io.headrace.codecs.control.SuccessorResponse;
 import io.headrace.codecs.control.Tags;
 import io.headrace.codecs.control.TxnId;
+import io.headrace.engine.streams.api.Lineage;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.RetentionPolicy;
 import io.headrace.engine.streams.api.ScalingPolicy;
@@ -97,6 +98,20 @@ final class ToProto {
                     .addAllValue(successor.predecessors());
         }
         return response.build();
+    }
+
+    /** Includes the lineage, which readers and writers need to check and label positions. */
+    static StreamConfig configuration(StreamReply.Configuration reply) {
+        StreamConfig.Builder config =
+                configuration(reply.stream(), reply.configuration()).toBuilder().setIsMirrored(reply.isMirrored());
+        Lineage lineage = reply.lineage();
+        if (lineage != null) {
+            var proto = config.getLineageBuilder().setHistory(lineage.history());
+            lineage.forks().forEach(fork -> proto.addForksBuilder()
+                    .setHistory(fork.history())
+                    .putAllEnd(fork.end().offsets()));
+        }
+        return config.build();
     }
 
     static StreamConfig configuration(StreamName stream, StreamConfiguration configuration) {

@@ -103,6 +103,11 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
+    public boolean isBackup() {
+        return true;
+    }
+
+    @Override
     public Future<StreamConfiguration> configuration(StreamName stream) {
         return lookup(contents.streams, stream).map(StreamManifest::settings);
     }

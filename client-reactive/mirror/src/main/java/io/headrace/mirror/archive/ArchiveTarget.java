@@ -252,7 +252,7 @@ public final class ArchiveTarget implements MirrorTarget {
 
     /** Does nothing, because an archive has no other writers. */
     @Override
-    public Future<Void> release(StreamName stream) {
+    public Future<Void> release(StreamName stream, boolean isRecovery) {
         return Future.succeededFuture();
     }
 

@@ -112,6 +112,11 @@ public interface MirrorSource {
         return Future.succeededFuture(false);
     }
 
+    /** Returns whether this source is a past state of a server, whose clients may have seen later events. */
+    default boolean isBackup() {
+        return false;
+    }
+
     /** Returns the names last passed to {@link MirrorTarget#setIncomplete} for a scope, if this source is an archive. */
     default Set<String> incomplete(String scope) {
         return Set.of();

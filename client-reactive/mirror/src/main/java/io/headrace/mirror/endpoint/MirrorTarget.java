@@ -34,8 +34,10 @@ public interface MirrorTarget {
     /**
      * Applies the stored settings. It must precede the release of the scope's streams. Returns false if the settings were
      * discarded instead, because their combined stream has not been copied.
+     *
+     * @param isRecovery whether the copy may lack streams
      */
-    default Future<Boolean> releaseScope(String scope) {
+    default Future<Boolean> releaseScope(String scope, boolean isRecovery) {
         return Future.succeededFuture(true);
     }
 
@@ -102,8 +104,12 @@ public interface MirrorTarget {
         return Future.succeededFuture(false);
     }
 
-    /** Converts a mirrored stream to a regular stream that accepts any writer. */
-    Future<Void> release(StreamName stream);
+    /**
+     * Converts a mirrored stream to a regular stream that accepts any writer.
+     *
+     * @param isRecovery whether the copy may lack events, so that the stream must start a new history
+     */
+    Future<Void> release(StreamName stream, boolean isRecovery);
 
     /** Deletes a stream if it exists. Deleting a reader group's state stream also deletes the group. */
     Future<Void> delete(StreamName stream);

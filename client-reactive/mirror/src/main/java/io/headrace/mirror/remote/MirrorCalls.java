@@ -28,6 +28,7 @@ import io.headrace.codecs.control.MirrorEpoch;
 import io.headrace.codecs.control.MirrorLag;
 import io.headrace.codecs.control.MirrorLags;
 import io.headrace.codecs.control.MirrorLagsNoted;
+import io.headrace.codecs.control.MirrorRecovery;
 import io.headrace.codecs.control.MirrorScopeResponse;
 import io.headrace.codecs.control.MirrorScopeStep;
 import io.headrace.codecs.control.MirrorSegmentResponse;
@@ -45,6 +46,7 @@ import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.mirror.endpoint.StreamEpoch;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -78,19 +80,22 @@ public final class MirrorCalls {
 
     /** See {@link MirrorTarget#configureScope}. */
     public Future<Void> configureScope(String scope, ScopeConfiguration settings) {
-        return execute(scope, settings, false).mapEmpty();
+        return execute(scope, settings, MirrorScopeStep.newBuilder()).mapEmpty();
     }
 
     /** See {@link MirrorTarget#releaseScope}. */
-    public Future<Boolean> releaseScope(String scope) {
-        return execute(scope, ScopeConfiguration.defaults(), true).map(response -> !response.getLacksCombinedStream());
+    public Future<Boolean> releaseScope(String scope, boolean isRecovery) {
+        return execute(
+                        scope,
+                        ScopeConfiguration.defaults(),
+                        MirrorScopeStep.newBuilder().setRelease(true).setIsRecovery(isRecovery))
+                .map(response -> !response.getLacksCombinedStream());
     }
 
-    private Future<MirrorScopeResponse> execute(String scope, ScopeConfiguration settings, boolean isRelease) {
-        MirrorScopeStep step = MirrorScopeStep.newBuilder()
-                .setMirror(mirror.toString())
+    private Future<MirrorScopeResponse> execute(
+            String scope, ScopeConfiguration settings, MirrorScopeStep.Builder builder) {
+        MirrorScopeStep step = builder.setMirror(mirror.toString())
                 .setConfig(ScopeCalls.toProto(scope, settings))
-                .setRelease(isRelease)
                 .build();
         return controller
                 .call("mirrorScope", step, MirrorScopeResponse.getDefaultInstance())
@@ -227,6 +232,13 @@ public final class MirrorCalls {
     /** Converts the stream to a regular stream that accepts any writer. */
     public Future<State> release(StreamName stream) {
         return execute(step(stream).setRelease(true));
+    }
+
+    /** Like {@link #release}, and starts a new history at the given lengths of the open segments. */
+    public Future<State> recover(StreamName stream, Map<Long, Long> lengths) {
+        return execute(step(stream)
+                .setRelease(true)
+                .setRecovery(MirrorRecovery.newBuilder().putAllLengths(lengths)));
     }
 
     /** Fetches a stream's state on the target. Fails with {@link NotFoundException} if the stream does not exist. */

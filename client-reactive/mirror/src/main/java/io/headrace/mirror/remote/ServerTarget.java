@@ -91,8 +91,8 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Boolean> releaseScope(String scope) {
-        return calls.releaseScope(scope);
+    public Future<Boolean> releaseScope(String scope, boolean isRecovery) {
+        return calls.releaseScope(scope, isRecovery);
     }
 
     @Override
@@ -245,7 +245,7 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> release(StreamName stream) {
+    public Future<Void> release(StreamName stream, boolean isRecovery) {
         disconnect(stream);
         Future<Optional<Watermark>> last = Names.isInternalName(stream.name())
                 ? Future.succeededFuture(Optional.empty())
@@ -253,8 +253,22 @@ public final class ServerTarget implements MirrorTarget {
         return last.compose(mark -> mark.isEmpty()
                         ? Future.succeededFuture()
                         : calls.recordWatermark(stream, mark.get()).mapEmpty())
-                .compose(noted -> calls.release(stream))
+                .compose(noted -> isRecovery && !Names.isInternalName(stream.name())
+                        ? openLengths(stream).compose(lengths -> calls.recover(stream, lengths))
+                        : calls.release(stream))
                 .mapEmpty();
+    }
+
+    private Future<Map<Long, Long>> openLengths(StreamName stream) {
+        Map<Long, Long> lengths = new HashMap<>();
+        return contents.currentSegments(stream)
+                .compose(segments -> BoundedFanOut.forEach(segments, segment -> contents.bounds(stream, segment.id())
+                        .map(found -> {
+                            found.filter(bounds -> !bounds.isSealed())
+                                    .ifPresent(bounds -> lengths.put(segment.id(), bounds.end()));
+                            return null;
+                        })))
+                .map(lengths);
     }
 
     @Override

@@ -6,13 +6,16 @@ import io.headrace.client.RetentionPolicy;
 import io.headrace.client.ScalingPolicy;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamFormat;
+import io.headrace.client.StreamLineage;
 import io.headrace.client.StreamName;
+import io.headrace.codecs.control.Lineage;
 import io.headrace.codecs.control.RetentionPolicy.RetentionPolicyType;
 import io.headrace.codecs.control.ScalingPolicy.ScalingPolicyType;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.Tags;
 import java.time.Duration;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Converts stream configurations to and from their protobuf representation. */
@@ -20,9 +23,15 @@ public final class StreamConfigConverter {
     private StreamConfigConverter() {}
 
     public static StreamConfig toProto(StreamName stream, StreamConfiguration settings) {
-        return toBuilder(settings)
-                .setStreamInfo(StreamMetadataCalls.toProto(stream))
-                .build();
+        StreamConfig.Builder config = toBuilder(settings).setStreamInfo(StreamMetadataCalls.toProto(stream));
+        StreamLineage lineage = settings.lineage();
+        if (!lineage.equals(StreamLineage.ORIGINAL)) {
+            Lineage.Builder proto = config.getLineageBuilder().setHistory(lineage.history());
+            lineage.forks()
+                    .forEach(fork ->
+                            proto.addForksBuilder().setHistory(fork.history()).putAllEnd(fork.end()));
+        }
+        return config.build();
     }
 
     static StreamConfig.Builder toBuilder(StreamConfiguration settings) {
@@ -45,7 +54,16 @@ public final class StreamConfigConverter {
                 .withTags(Set.copyOf(config.getTags().getTagList()).toArray(String[]::new))
                 .withTimestampTimeout(Duration.ofMillis(config.getTimestampAggregationTimeout()))
                 .withRolloverBytes(config.getRolloverSizeBytes())
-                .withFormat(formatOf(config));
+                .withFormat(formatOf(config))
+                .withLineage(lineageOf(config));
+    }
+
+    static StreamLineage lineageOf(StreamConfig config) {
+        return new StreamLineage(
+                config.getLineage().getHistory(),
+                config.getLineage().getForksList().stream()
+                        .map(fork -> new StreamLineage.Fork(fork.getHistory(), new TreeMap<>(fork.getEndMap())))
+                        .toList());
     }
 
     public static StreamFormat formatOf(StreamConfig config) {

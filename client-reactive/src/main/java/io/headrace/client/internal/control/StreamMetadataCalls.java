@@ -45,6 +45,7 @@ public final class StreamMetadataCalls {
 
     private final ControllerRpcClient controller;
     private final IdentityCalls identities = new IdentityCalls(this);
+    private final LineageCalls lineages = new LineageCalls(this);
 
     public StreamMetadataCalls(ControllerRpcClient controller) {
         this.controller = controller;
@@ -60,11 +61,15 @@ public final class StreamMetadataCalls {
 
     /** Fetches a stream's format. Servers that do not know formats store only values. */
     public Future<StreamFormat> format(StreamName stream) {
+        return config(stream).map(StreamConfigConverter::formatOf);
+    }
+
+    /** Fetches the message with a stream's format and lineage, which have their defaults if the server lacks this call. */
+    public Future<StreamConfig> config(StreamName stream) {
         return controller
                 .call("getStreamConfiguration", toProto(stream), StreamConfig.getDefaultInstance())
-                .map(StreamConfigConverter::formatOf)
                 .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
-                        ? Future.succeededFuture(StreamFormat.VALUES)
+                        ? Future.succeededFuture(StreamConfig.getDefaultInstance())
                         : translateNotFound(cause, stream));
     }
 
@@ -278,6 +283,10 @@ public final class StreamMetadataCalls {
                     default ->
                         Future.failedFuture(ScopeCalls.unspecifiedFailure("record the timestamp of writer " + writer));
                 });
+    }
+
+    public LineageCalls lineages() {
+        return lineages;
     }
 
     public IdentityCalls identities() {

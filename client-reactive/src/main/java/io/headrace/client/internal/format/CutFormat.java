@@ -11,10 +11,14 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
@@ -22,14 +26,22 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * Serializes stream cuts. Version 1: utf {@code scope/stream}, then a map from compact i64 segment ID to compact signed
- * i64 offset. Version 0 used unsigned offsets.
+ * i64 offset. Version 0 used unsigned offsets. Revision 1, which Pravega skips, is the i64 history if that is known.
  *
  * <p>The text form is {@code 0:scope/stream:numbers:epochs:offsets}, gzipped and Base64-encoded. The last three fields
- * are comma-separated lists.
+ * are comma-separated lists. The history is in the gzip header, as a big-endian extra field with the ID {@code HR}.
  */
 public final class CutFormat {
     private static final int VERSION = 1;
     private static final int PARTS = 5;
+
+    // See RFC 1952.
+    private static final int GZIP_HEADER_BYTES = 10;
+    private static final int GZIP_FLAGS_INDEX = 3;
+    private static final byte GZIP_EXTRA_FLAG = 4;
+
+    /** The length of all extra fields, then the ID and length of the only one. Lengths are little-endian. */
+    private static final byte[] HISTORY_FIELD_START = {12, 0, 'H', 'R', 8, 0};
 
     /** The maximum decompressed size. The server accepts cuts with up to 20,000 segments, at up to 42 bytes each. */
     private static final int MAX_TEXT_BYTES = 1 << 20;
@@ -41,8 +53,12 @@ public final class CutFormat {
     }
 
     static void write(ByteBuf out, StreamCut cut) {
-        VersionedWriter.write(out, VERSION, fields -> fields.utf(cut.stream().toString())
-                .map(cut.offsets(), (id, offset) -> fields.compactLong(id).compactSignedLong(offset)));
+        Consumer<VersionedWriter> offsets = fields -> fields.utf(cut.stream().toString())
+                .map(cut.offsets(), (id, offset) -> fields.compactLong(id).compactSignedLong(offset));
+        cut.history()
+                .ifPresentOrElse(
+                        history -> VersionedWriter.write(out, VERSION, offsets, fields -> fields.i64(history)),
+                        () -> VersionedWriter.write(out, VERSION, offsets));
     }
 
     public static StreamCut fromBytes(byte[] bytes) {
@@ -58,7 +74,14 @@ public final class CutFormat {
             offsets.put(
                     fields.compactLong(), revisions.version() == 0 ? fields.compactLong() : fields.compactSignedLong());
         }
-        return new StreamCut(stream, offsets);
+        return new StreamCut(stream, offsets, readHistory(revisions, 1));
+    }
+
+    static OptionalLong readHistory(VersionedReader.VersionedObject revisions, int revision) {
+        return revisions
+                .revision(revision)
+                .map(fields -> OptionalLong.of(fields.i64()))
+                .orElse(OptionalLong.empty());
     }
 
     public static String toText(StreamCut cut) {
@@ -75,7 +98,31 @@ public final class CutFormat {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return Base64.getEncoder().encodeToString(bytes.toByteArray());
+        byte[] gzip = bytes.toByteArray();
+        return Base64.getEncoder()
+                .encodeToString(
+                        cut.history().isEmpty()
+                                ? gzip
+                                : withHistory(gzip, cut.history().getAsLong()));
+    }
+
+    private static byte[] withHistory(byte[] gzip, long history) {
+        return ByteBuffer.allocate(gzip.length + HISTORY_FIELD_START.length + Long.BYTES)
+                .put(gzip, 0, GZIP_HEADER_BYTES)
+                .put(GZIP_FLAGS_INDEX, GZIP_EXTRA_FLAG)
+                .put(HISTORY_FIELD_START)
+                .putLong(history)
+                .put(gzip, GZIP_HEADER_BYTES, gzip.length - GZIP_HEADER_BYTES)
+                .array();
+    }
+
+    /** @param gzip valid gzip data, which is longer than a header with the start of the field */
+    private static OptionalLong historyOf(byte[] gzip) {
+        int valueIndex = GZIP_HEADER_BYTES + HISTORY_FIELD_START.length;
+        return gzip[GZIP_FLAGS_INDEX] == GZIP_EXTRA_FLAG
+                        && Arrays.equals(Arrays.copyOfRange(gzip, GZIP_HEADER_BYTES, valueIndex), HISTORY_FIELD_START)
+                ? OptionalLong.of(ByteBuffer.wrap(gzip).getLong(valueIndex))
+                : OptionalLong.empty();
     }
 
     private static String list(StreamCut cut, Function<Long, String> item) {
@@ -98,7 +145,8 @@ public final class CutFormat {
             long id = SegmentName.id(Integer.parseInt(epochs[i]), Integer.parseInt(numbers[i]));
             all.put(id, Long.parseLong(offsets[i]));
         }
-        return new StreamCut(StreamName.of(parts[1]), all);
+        return new StreamCut(
+                StreamName.of(parts[1]), all, historyOf(Base64.getDecoder().decode(text)));
     }
 
     private static String decompress(String text) {

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -57,7 +58,9 @@ final class GroupConfigFormat {
     private static void writeCuts(
             VersionedWriter fields, ReaderGroupConfiguration settings, Function<Bounds, Optional<StreamCut>> selector) {
         fields.map(settings.streams(), (stream, bounds) -> {
-            byte[] cut = selector.apply(bounds).map(CutFormat::toBytes).orElse(new byte[0]);
+            byte[] cut = selector.apply(bounds)
+                    .map(bound -> CutFormat.toBytes(bound.withHistory(OptionalLong.empty())))
+                    .orElse(new byte[0]);
             fields.utf(stream).compactInt(cut.length).buffer().writeBytes(cut);
         });
     }

@@ -10,12 +10,15 @@ import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Serializes reader positions.
  *
  * <p>Revision 0: a map from utf segment name to compact i64 offset, where the maximum value denotes a finished segment.
  * Revision 1, omitted by older clients: a map from utf segment name to key range bounds, both -1 if unknown.
+ * Revision 2, which Pravega skips: the i64 history, if it is known.
  */
 public final class PositionFormat {
     private static final int VERSION = 0;
@@ -25,14 +28,17 @@ public final class PositionFormat {
     private PositionFormat() {}
 
     public static byte[] toBytes(Position position) {
-        return ByteArrayCodec.write(out -> VersionedWriter.write(
-                out,
-                VERSION,
+        Consumer<VersionedWriter> offsets =
                 fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
-                        .compactLong(segmentPosition.offset() < 0 ? FINISHED : segmentPosition.offset())),
+                        .compactLong(segmentPosition.offset() < 0 ? FINISHED : segmentPosition.offset()));
+        Consumer<VersionedWriter> ranges =
                 fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
                         .f64(segmentPosition.range().map(KeyRange::low).orElse(UNKNOWN))
-                        .f64(segmentPosition.range().map(KeyRange::high).orElse(UNKNOWN)))));
+                        .f64(segmentPosition.range().map(KeyRange::high).orElse(UNKNOWN)));
+        return ByteArrayCodec.write(out -> position.history()
+                .ifPresentOrElse(
+                        history -> VersionedWriter.write(out, VERSION, offsets, ranges, fields -> fields.i64(history)),
+                        () -> VersionedWriter.write(out, VERSION, offsets, ranges)));
     }
 
     public static Position fromBytes(byte[] bytes) {
@@ -63,6 +69,6 @@ public final class PositionFormat {
                             offset == FINISHED ? SegmentPosition.FINISHED : offset,
                             Optional.ofNullable(ranges.get(segment))));
         }
-        return new Position(positions);
+        return new Position(new TreeMap<>(positions), CutFormat.readHistory(revisions, 2));
     }
 }

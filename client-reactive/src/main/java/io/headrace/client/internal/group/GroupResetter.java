@@ -143,7 +143,9 @@ final class GroupResetter {
         });
         return Future.all(lookups).compose(all -> {
             GroupConfig config = new GroupConfig(target.settings().from(cuts), target.id(), target.generation());
-            return InitialSegments.of(resources, config).map(initial -> new Plan(config, initial, kept, copied));
+            return InitialSegments.checkCuts(resources, config.settings())
+                    .compose(valid -> InitialSegments.of(resources, config))
+                    .map(initial -> new Plan(config, initial, kept, copied));
         });
     }
 

@@ -2,6 +2,7 @@
 package io.headrace.client.internal.group;
 
 import io.headrace.client.Position.SegmentPosition;
+import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A reader group's initial segments. A cut taken during scaling may contain both a fully read segment and a partially
@@ -60,6 +62,16 @@ record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> en
     }
 
     /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
+    /** Fails if a start or end cut follows lost events. The stored settings no longer have the histories of their cuts. */
+    static Future<Void> checkCuts(LoopResources resources, ReaderGroupConfiguration settings) {
+        return resources
+                .streams()
+                .lineages()
+                .checkAll(settings.streams().values().stream()
+                        .flatMap(bounds -> Stream.concat(bounds.from().stream(), bounds.to().stream()))
+                        .toList());
+    }
+
     private static Future<SortedMap<Long, Long>> startOffsets(
             LoopResources resources, StreamName stream, Bounds bounds) {
         Future<SortedMap<Long, Long>> start = bounds.from().isPresent()

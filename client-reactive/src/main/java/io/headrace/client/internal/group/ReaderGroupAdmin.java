@@ -3,6 +3,7 @@ package io.headrace.client.internal.group;
 
 import io.headrace.client.Checkpoint;
 import io.headrace.client.ConflictException;
+import io.headrace.client.LostPositionException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
 import io.headrace.client.ReaderGroupConfiguration;
@@ -18,6 +19,7 @@ import io.headrace.client.internal.group.GroupRecord.ClearCheckpointsBefore;
 import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.client.internal.revision.SharedState;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -76,6 +78,17 @@ public final class ReaderGroupAdmin {
      */
     public Future<Boolean> create(ReaderGroupConfiguration settings) {
         UUID id = UUID.randomUUID();
+        return InitialSegments.checkCuts(resources, settings)
+                // An existing group ignores the start cuts.
+                .recover(cause -> cause instanceof LostPositionException
+                        ? calls.get(scope, group)
+                                .transform(found ->
+                                        found.succeeded() ? Future.succeededFuture() : Future.failedFuture(cause))
+                        : Future.failedFuture(cause))
+                .compose(valid -> createChecked(settings, id));
+    }
+
+    private Future<Boolean> createChecked(ReaderGroupConfiguration settings, UUID id) {
         return calls.create(scope, group, new GroupConfig(settings, id, 0)).compose(stored -> {
             List<String> differences = differences(stored.settings(), settings);
             if (!differences.isEmpty()) {
@@ -293,10 +306,18 @@ public final class ReaderGroupAdmin {
             return Future.failedFuture(
                     new UnavailableException("checkpoint " + name + " was cleared before its result could be read"));
         }
-        Checkpoint result = new Checkpoint(name, StreamCutConverter.byStream(offsets));
-        return state.checkpoints().needsPruning()
-                ? shared.append(List.of(new ClearCheckpointsBefore(name))).map(cleared -> result)
-                : Future.succeededFuture(result);
+        Map<String, StreamCut> cuts = new TreeMap<>();
+        FanOutLimiter limiter = new FanOutLimiter();
+        return Future.all(StreamCutConverter.byStream(offsets).values().stream()
+                        .map(cut -> limiter.submit(
+                                        () -> resources.streams().lineages().update(cut))
+                                .map(labeled -> cuts.put(cut.stream().toString(), labeled)))
+                        .toList())
+                .compose(labeled -> state.checkpoints().needsPruning()
+                        ? shared.append(List.of(new ClearCheckpointsBefore(name)))
+                                .mapEmpty()
+                        : Future.succeededFuture())
+                .map(done -> new Checkpoint(name, cuts));
     }
 
     /** See {@link GroupResetter#reset}. */
@@ -372,7 +393,7 @@ public final class ReaderGroupAdmin {
     /** Notifies the controller that the group no longer needs the data before these cuts. */
     public Future<Void> release(List<StreamCut> cuts) {
         return shared.fetch().compose(state -> {
-            Future<Void> done = Future.succeededFuture();
+            Future<Void> done = resources.streams().lineages().checkAll(cuts);
             for (StreamCut cut : cuts) {
                 done = done.compose(before -> calls.release(scope, group, state.config(), cut));
             }

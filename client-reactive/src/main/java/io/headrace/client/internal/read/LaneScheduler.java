@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -90,7 +91,17 @@ public final class LaneScheduler<T> {
      *     removed
      */
     public void open(String segment, SegmentPosition position, long endOffset, Consumer<SegmentLane<T>> onFinished) {
-        SegmentLane<T> lane = new SegmentLane<>(this, segment, position, endOffset, onFinished);
+        open(segment, position, endOffset, null, onFinished);
+    }
+
+    /** @param monitor null if the lane's positions have no history */
+    void open(
+            String segment,
+            SegmentPosition position,
+            long endOffset,
+            @Nullable LineageMonitor monitor,
+            Consumer<SegmentLane<T>> onFinished) {
+        SegmentLane<T> lane = new SegmentLane<>(this, segment, position, endOffset, monitor, onFinished);
         bySegment.put(segment, lane);
         log.put(segment, position);
         lane.start();
@@ -248,15 +259,15 @@ public final class LaneScheduler<T> {
     }
 
     /** Creates the next event to emit and advances the reader's position to {@code offset}. */
-    Event<T> createEvent(@Nullable T value, EventPointer pointer, long offset) {
+    Event<T> createEvent(@Nullable T value, EventPointer pointer, long offset, OptionalLong history) {
         log.advance(pointer.segment(), offset);
-        return new Event<>(value, pointer, log.snapshot()::position);
+        return new Event<>(value, pointer, log.snapshot(history));
     }
 
     /** Like {@link #createEvent}, for a record. */
-    Event<T> createRecordEvent(StreamRecord<T> record, EventPointer pointer, long offset) {
+    Event<T> createRecordEvent(StreamRecord<T> record, EventPointer pointer, long offset, OptionalLong history) {
         log.advance(pointer.segment(), offset);
-        return Event.of(record, pointer, log.snapshot()::position);
+        return Event.of(record, pointer, log.snapshot(history));
     }
 
     void updatePosition(SegmentLane<T> lane) {

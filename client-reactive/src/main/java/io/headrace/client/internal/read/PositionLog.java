@@ -5,6 +5,9 @@ import io.headrace.client.Position;
 import io.headrace.client.Position.SegmentPosition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Tracks a reader's position at a cost of a few bytes per event, and builds a {@link Position} only on request. Written
@@ -15,40 +18,41 @@ public final class PositionLog {
     private static final int MAX_STEPS = 1024;
 
     /** A set of base positions and the offset updates that followed. */
-    private static final class History {
+    private static final class Journal {
         final Map<String, SegmentPosition> base;
         final String[] segments = new String[MAX_STEPS];
         final long[] offsets = new long[MAX_STEPS];
 
-        History(Map<String, SegmentPosition> base) {
+        Journal(Map<String, SegmentPosition> base) {
             this.base = base;
         }
     }
 
     /** A point-in-time view of the log. */
-    public record Snapshot(History history, int steps) {
-        public Position position() {
-            return new Position(positions());
+    public record Snapshot(Journal journal, int steps, OptionalLong history) implements Supplier<Position> {
+        @Override
+        public Position get() {
+            return new Position(new TreeMap<>(positions()), history);
         }
 
         private Map<String, SegmentPosition> positions() {
-            Map<String, SegmentPosition> positions = new HashMap<>(history.base);
+            Map<String, SegmentPosition> positions = new HashMap<>(journal.base);
             for (int i = 0; i < steps; i++) {
-                if (i + 1 < steps && history.segments[i].equals(history.segments[i + 1])) {
+                if (i + 1 < steps && journal.segments[i].equals(journal.segments[i + 1])) {
                     continue; // superseded by the next step
                 }
-                long offset = history.offsets[i];
+                long offset = journal.offsets[i];
                 positions.computeIfPresent(
-                        history.segments[i], (segment, position) -> new SegmentPosition(offset, position.range()));
+                        journal.segments[i], (segment, position) -> new SegmentPosition(offset, position.range()));
             }
             return positions;
         }
     }
 
-    private History history = new History(new HashMap<>());
+    private Journal journal = new Journal(new HashMap<>());
     private int steps;
 
-    /** Whether a {@link Snapshot} references the current history, whose base positions must then not be modified. */
+    /** Whether a {@link Snapshot} references the current journal, whose base positions must then not be modified. */
     private boolean isFrozen;
 
     /** Adds a segment or replaces its position. */
@@ -67,28 +71,33 @@ public final class PositionLog {
      */
     private Map<String, SegmentPosition> mutablePositions() {
         if (isFrozen || steps > 0) {
-            startNewHistory();
+            startNewJournal();
         }
-        return history.base;
+        return journal.base;
     }
 
     /** Advances a tracked segment to {@code offset}. */
     public void advance(String segment, long offset) {
         if (steps == MAX_STEPS) {
-            startNewHistory();
+            startNewJournal();
         }
-        history.segments[steps] = segment;
-        history.offsets[steps] = offset;
+        journal.segments[steps] = segment;
+        journal.offsets[steps] = offset;
         steps++;
     }
 
+    /** Returns a view without a history. */
     public Snapshot snapshot() {
-        isFrozen = true;
-        return new Snapshot(history, steps);
+        return snapshot(OptionalLong.empty());
     }
 
-    private void startNewHistory() {
-        history = new History(snapshot().positions());
+    Snapshot snapshot(OptionalLong history) {
+        isFrozen = true;
+        return new Snapshot(journal, steps, history);
+    }
+
+    private void startNewJournal() {
+        journal = new Journal(snapshot().positions());
         steps = 0;
         isFrozen = false;
     }

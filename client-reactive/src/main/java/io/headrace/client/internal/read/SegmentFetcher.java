@@ -18,6 +18,7 @@ import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.SegmentReply.SegmentRead;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
 import io.netty.buffer.ByteBuf;
+import io.vertx.core.Future;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private final LoopResources resources;
     private final String segment;
     private final Sink sink;
+    private final @Nullable LineageMonitor monitor;
 
     /** The offset at which to stop, or {@link Long#MAX_VALUE} to read to the end of the segment. */
     private final long endOffset;
@@ -65,14 +67,34 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private long failingSinceNanos;
     private boolean isFailing;
 
+    /** Whether a failure or a change of connection may have hidden a recovery from the {@link #monitor}. */
+    private boolean wasInterrupted;
+
+    private long respondedMillis;
+
     // Per-connection state.
     private @Nullable StoreConnection connection;
     private long requestId;
     private boolean isAwaitingReply;
+
+    /** The monitor's check that the request or its response is waiting for. */
+    private @Nullable Future<Void> pendingCheck;
+
     private long sentNanos;
     private ClientLoop.@Nullable Cancellable retryTimer;
 
     public SegmentFetcher(LoopResources resources, String segment, long offset, long endOffset, Sink sink) {
+        this(resources, segment, offset, endOffset, null, sink);
+    }
+
+    SegmentFetcher(
+            LoopResources resources,
+            String segment,
+            long offset,
+            long endOffset,
+            @Nullable LineageMonitor monitor,
+            Sink sink) {
+        this.monitor = monitor;
         this.resources = resources;
         this.segment = segment;
         this.offset = offset;
@@ -151,6 +173,32 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     private void send(StoreConnection target) {
+        if (monitor != null && (wasInterrupted || monitor.isOutdated(respondedMillis))) {
+            afterCheck(monitor, () -> sendNow(target));
+        } else {
+            sendNow(target);
+        }
+    }
+
+    /** The check starts once the connection is open, so a recovery that it misses also ends that connection. */
+    private void afterCheck(LineageMonitor lineage, Runnable next) {
+        Future<Void> check = lineage.check();
+        pendingCheck = check;
+        check.onComplete(result -> {
+            if (pendingCheck != check) {
+                return;
+            }
+            pendingCheck = null;
+            if (result.succeeded()) {
+                wasInterrupted = false;
+                next.run();
+            } else {
+                retry(result.cause());
+            }
+        });
+    }
+
+    private void sendNow(StoreConnection target) {
         isAwaitingReply = true;
         sentNanos = System.nanoTime();
         target.send(new ReadSegment(
@@ -160,6 +208,15 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     @Override
     public void onReply(Reply reply) {
         isAwaitingReply = false;
+        respondedMillis = resources.loop().currentTimeMillis();
+        if (monitor != null && monitor.checksResponses()) {
+            afterCheck(monitor, () -> handle(reply));
+        } else {
+            handle(reply);
+        }
+    }
+
+    private void handle(Reply reply) {
         if (reply instanceof SegmentRead read) {
             onRead(read);
         } else if (reply instanceof SegmentIsSealed) {
@@ -212,7 +269,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
 
     @Override
     public void onDraining() {
-        boolean mustRepeat = connection != null && isAwaitingReply;
+        boolean mustRepeat = connection != null && (isAwaitingReply || pendingCheck != null);
         releaseConnection();
         if (mustRepeat) {
             resetIfLongPoll();
@@ -223,6 +280,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     @Override
     public void onConnectionLost(HeadraceException cause) {
         connection = null;
+        releaseConnection();
         if (requestedBytes > 0) {
             retryRead(cause);
         }
@@ -273,5 +331,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
             current.unregister(requestId);
         }
         connection = null;
+        pendingCheck = null;
+        wasInterrupted = true;
     }
 }

@@ -16,6 +16,7 @@ import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     private final LaneScheduler<T> scheduler;
     private final SegmentPosition startPosition;
     private final long endOffset;
+    private final @Nullable LineageMonitor monitor;
     private final Consumer<SegmentLane<T>> onFinished;
 
     private final EventFrameBuffer frames;
@@ -59,14 +61,17 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
             String segment,
             SegmentPosition startPosition,
             long endOffset,
+            @Nullable LineageMonitor monitor,
             Consumer<SegmentLane<T>> onFinished) {
         this.scheduler = scheduler;
         this.startPosition = startPosition;
         this.endOffset = endOffset;
+        this.monitor = monitor;
         this.onFinished = onFinished;
         this.offset = startPosition.offset();
         this.frames = new EventFrameBuffer(scheduler.options().maxEventBytes());
-        this.fetcher = new SegmentFetcher(scheduler.resources(), segment, startPosition.offset(), endOffset, this);
+        this.fetcher =
+                new SegmentFetcher(scheduler.resources(), segment, startPosition.offset(), endOffset, monitor, this);
     }
 
     public String segment() {
@@ -85,6 +90,11 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     /** Returns the next offset to fetch. For a finished lane, this is the end offset. */
     long fetchOffset() {
         return fetcher.offset();
+    }
+
+    /** Like {@link #fetchOffset}, but {@link SegmentPosition#FINISHED} once the lane has seen that the segment is sealed. */
+    long fetchPosition() {
+        return fetcherEnded && fetcher.offset() < endOffset ? SegmentPosition.FINISHED : fetcher.offset();
     }
 
     /** Starts reading, or finishes immediately if the range is empty. */
@@ -206,7 +216,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
         discardBuffered();
         fetcher.seek(offset);
         scheduler.requestFetch(this);
-        emitter.accept(scheduler.createEvent(null, pointer, offset));
+        emitter.accept(scheduler.createEvent(null, pointer, offset, history()));
     }
 
     private Event<T> event(ByteBuffer payload) {
@@ -215,11 +225,15 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
         if (format == StreamFormat.RECORDS) {
             StreamRecord<T> record = EventDecoder.record(scheduler.serializer(), pointer, payload);
             offset += length;
-            return scheduler.createRecordEvent(record, pointer, offset);
+            return scheduler.createRecordEvent(record, pointer, offset, history());
         }
         T value = EventDecoder.value(scheduler.serializer(), pointer, payload);
         offset += length;
-        return scheduler.createEvent(value, pointer, offset);
+        return scheduler.createEvent(value, pointer, offset, history());
+    }
+
+    private OptionalLong history() {
+        return monitor == null ? OptionalLong.empty() : monitor.history();
     }
 
     /** Suspends the lane until the format is known. It stays marked as ready, so that new data does not schedule it. */
@@ -291,7 +305,7 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
         damaged = null;
         discardBuffered();
         offset = Math.min(damage.resumeOffset(), endOffset);
-        fetcher = new SegmentFetcher(scheduler.resources(), segment(), offset, endOffset, this);
+        fetcher = new SegmentFetcher(scheduler.resources(), segment(), offset, endOffset, monitor, this);
         scheduler.updatePosition(this);
         scheduler.requestFetch(this);
     }

@@ -8,6 +8,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.control.LineageCalls;
 import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.vertx.core.Future;
@@ -20,14 +21,23 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves the segment ranges between two stream positions. Must be called on the event loop. */
 public final class SegmentRangeResolver {
     private SegmentRangeResolver() {}
 
-    /** Resolves the start offsets, keyed by segment ID. */
-    public static Future<Map<Long, Long>> startOffsets(LoopResources resources, StreamName stream, ReadFrom from) {
+    /** Resolves a start to a cut in the current history. */
+    public static Future<StreamCut> startCut(LoopResources resources, StreamName stream, ReadFrom from) {
+        StreamCut supplied = StartPositionResolver.suppliedCut(stream, from);
+        LineageCalls lineages = resources.streams().lineages();
+        return supplied == null
+                ? lineages.issue(stream, () -> startOffsets(resources, stream, from))
+                : lineages.update(supplied);
+    }
+
+    private static Future<Map<Long, Long>> startOffsets(LoopResources resources, StreamName stream, ReadFrom from) {
         return StartPositionResolver.resolve(resources, stream, from).map(positions -> {
             Map<Long, Long> offsets = new TreeMap<>();
             positions.forEach((id, position) -> offsets.put(id, position.offset()));
@@ -41,7 +51,14 @@ public final class SegmentRangeResolver {
      */
     public static Future<List<SegmentRange>> between(
             LoopResources resources, StreamName stream, ReadFrom from, @Nullable StreamCut end) {
-        return startOffsets(resources, stream, from)
+        List<StreamCut> supplied = Stream.of(StartPositionResolver.suppliedCut(stream, from), end)
+                .filter(Objects::nonNull)
+                .toList();
+        return resources
+                .streams()
+                .lineages()
+                .checkAll(supplied)
+                .compose(valid -> startOffsets(resources, stream, from))
                 .compose(starts -> endOffsets(resources, stream, end).compose(ends -> resources
                         .streams()
                         .segmentsBetween(stream, starts, ends)

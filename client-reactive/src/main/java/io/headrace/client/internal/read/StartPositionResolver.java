@@ -4,6 +4,7 @@ package io.headrace.client.internal.read;
 import io.headrace.client.Position;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReadFrom;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Resolves a {@link ReadFrom} to a start position per segment ID. Must be called on the event loop. */
 final class StartPositionResolver {
@@ -33,6 +35,17 @@ final class StartPositionResolver {
             return resources.streams().offsetsAt(stream, millis(time.time())).map(StartPositionResolver::toPositions);
         }
         return resources.streams().head(stream).map(StartPositionResolver::toPositions);
+    }
+
+    /** Returns the cut that the application has supplied as the start, or null if the server resolves the start. */
+    static @Nullable StreamCut suppliedCut(StreamName stream, ReadFrom from) {
+        if (from instanceof ReadFrom.At at) {
+            SortedMap<Long, Long> offsets = new TreeMap<>();
+            positionsIn(at.position(), stream)
+                    .forEach((id, position) -> offsets.put(id, Math.max(position.offset(), StreamCut.END_OF_SEGMENT)));
+            return new StreamCut(stream, offsets, at.position().history());
+        }
+        return from instanceof ReadFrom.Cut cut ? cut.cut() : null;
     }
 
     /**

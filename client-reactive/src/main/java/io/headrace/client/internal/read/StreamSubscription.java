@@ -28,6 +28,7 @@ import io.vertx.core.Future;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -46,6 +47,10 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     private final PositionLog log = new PositionLog();
     private final ReadFrontier frontier;
     private final LaneScheduler<T> lanes;
+    private final @Nullable StreamCut end;
+    private final boolean tracksHistory;
+
+    private @Nullable LineageMonitor monitor;
 
     private ClientLoop.@Nullable Cancellable closeHook;
 
@@ -57,8 +62,11 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
             ReadFrom from,
             @Nullable StreamCut end,
             KeySegmentFilter filter,
+            boolean tracksHistory,
             Subscriber<? super Event<T>> subscriber) {
         super(resources.loop(), subscriber);
+        this.end = end;
+        this.tracksHistory = tracksHistory;
         this.loop = resources.loop();
         this.resources = resources;
         this.stream = stream;
@@ -80,7 +88,28 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
             @Nullable StreamCut end,
             KeySegmentFilter filter,
             Subscriber<? super Event<T>> subscriber) {
-        new StreamSubscription<>(resources, stream, serializer, options, from, end, filter, subscriber).begin();
+        new StreamSubscription<>(resources, stream, serializer, options, from, end, filter, true, subscriber).begin();
+    }
+
+    /** Like {@link #subscribe}, but without the lookups that check positions and label them with a history. */
+    public static <T> void subscribeWithoutHistory(
+            LoopResources resources,
+            Serializer<T> serializer,
+            ReaderOptions options,
+            ReadFrom from,
+            StreamCut end,
+            Subscriber<? super Event<T>> subscriber) {
+        new StreamSubscription<>(
+                        resources,
+                        end.stream(),
+                        serializer,
+                        options,
+                        from,
+                        end,
+                        KeySegmentFilter.NONE,
+                        false,
+                        subscriber)
+                .begin();
     }
 
     /** Fetches the event at {@code pointer}. */
@@ -115,7 +144,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     protected void start() {
         closeHook = loop.addCloseHook(() -> fail(ClientLoop.closedError()));
         runLookup(
-                () -> StartPositionResolver.resolve(resources, stream, from)
+                () -> resolveStart()
                         .compose(this::skipExpired)
                         .compose(this::excludePastEnd)
                         .compose(this::skipExcluded),
@@ -126,6 +155,32 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
                         complete();
                     }
                 });
+    }
+
+    private Future<SortedMap<Long, SegmentPosition>> resolveStart() {
+        if (!tracksHistory) {
+            return StartPositionResolver.resolve(resources, stream, from);
+        }
+        StreamCut supplied = StartPositionResolver.suppliedCut(stream, from);
+        monitor = new LineageMonitor(
+                resources, stream, supplied == null ? OptionalLong.empty() : supplied.history(), end, () -> {
+                    Map<Long, Long> fetched = fetchedOffsets();
+                    return fetched.isEmpty() && supplied != null ? supplied.offsets() : fetched;
+                });
+        Future<Void> checked = monitor.check();
+        return StartPositionResolver.resolve(resources, stream, from).compose(checked::map);
+    }
+
+    /** Returns the position after the events that have been emitted or buffered. */
+    private Map<Long, Long> fetchedOffsets() {
+        Map<Long, Long> offsets = new TreeMap<>();
+        log.snapshot()
+                .get()
+                .segments()
+                .forEach((segment, position) -> offsets.put(
+                        SegmentName.parse(segment).orElseThrow().id(),
+                        lanes.contains(segment) ? lanes.lane(segment).fetchPosition() : position.offset()));
+        return offsets;
     }
 
     private Future<SortedMap<Long, SegmentPosition>> skipExpired(SortedMap<Long, SegmentPosition> positions) {
@@ -210,7 +265,7 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
             followSuccessors(id, name);
             return;
         }
-        lanes.open(name, position, frontier.endOffset(id), lane -> {
+        lanes.open(name, position, frontier.endOffset(id), monitor, lane -> {
             lanes.remove(name);
             followSuccessors(id, name);
         });

@@ -5,6 +5,7 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoop;
+import io.headrace.client.internal.wire.StoreConnection;
 import io.headrace.client.internal.write.ConditionalRawAppend;
 import io.headrace.client.internal.write.SegmentAppender;
 import io.headrace.client.internal.write.WriterIdentity;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Writes entries to a segment, one at a time. Confined to the event loop. */
@@ -72,6 +74,8 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     /** The timer that releases the idle connection. */
     private ClientLoop.@Nullable Cancellable idleTimer;
 
+    private Supplier<Future<Void>> setUpCheck = Future::succeededFuture;
+
     /** Creates a writer that numbers its entries from 1. */
     RevisionWriter(LoopResources resources, String segment, UUID writerId) {
         this(resources, segment, writerId, new AtomicLong()::getAndIncrement);
@@ -106,9 +110,14 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
     /**
      * Like {@link #write}, for framed events that are stored atomically. If this fails because the segment is sealed or deleted,
      * they were not stored.
+     *
+     * @param check runs whenever the writer is bound to the segment anew, and must succeed before the events are sent
      */
-    Future<Boolean> writeBlock(ByteBuf events, long expected) {
-        return executor.run(() -> send(new PendingEntry(events, expected, true, Promise.promise())));
+    Future<Boolean> writeBlock(ByteBuf events, long expected, Supplier<Future<Void>> check) {
+        return executor.run(() -> {
+            setUpCheck = check;
+            return send(new PendingEntry(events, expected, true, Promise.promise()));
+        });
     }
 
     private Future<Boolean> send(PendingEntry entry) {
@@ -128,6 +137,11 @@ final class RevisionWriter implements SegmentAppender.Handler<RevisionWriter.Pen
             deadline.cancel();
             idleTimer = resources.loop().schedule(IDLE_TIMEOUT, appender::disconnect);
         });
+    }
+
+    @Override
+    public Future<Void> onSetUp(StoreConnection connection, long lastNumber) {
+        return setUpCheck.get();
     }
 
     @Override

@@ -12,11 +12,13 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.control.AdminCalls;
+import io.headrace.client.internal.control.LineageCalls;
 import io.headrace.client.internal.control.StreamConfigConverter;
 import io.headrace.client.internal.control.StreamMetadataCalls;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.spi.LocalController;
 import io.headrace.codecs.control.OpenedStream;
+import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Completable;
@@ -35,11 +37,17 @@ public final class WritableStreamResolver {
     private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * The current segments of a stream, of which there is at least one, and its format.
+     * The current segments of a stream, of which there is at least one, its format and its lineage.
      *
      * @param isUpgraded whether all nodes run version 0.5.0 or later
      */
-    public record Layout(List<StreamSegment> segments, StreamFormat format, boolean isUpgraded) {}
+    public record Layout(
+            List<StreamSegment> segments, StreamFormat format, LineageCalls.Current lineage, boolean isUpgraded) {
+        static Layout of(List<StreamSegment> segments, StreamConfig config, boolean isUpgraded) {
+            return new Layout(
+                    segments, StreamConfigConverter.formatOf(config), LineageCalls.Current.of(config), isUpgraded);
+        }
+    }
 
     private final LoopResources resources;
     private final StreamName stream;
@@ -121,19 +129,18 @@ public final class WritableStreamResolver {
                         SegmentName.of(
                                 stream.scope(), stream.name(), segments.get(0).id()),
                         opened);
-        return Future.succeededFuture(
-                new Layout(segments, StreamConfigConverter.formatOf(opened.getConfiguration()), opened.getUpgraded()));
+        return Future.succeededFuture(Layout.of(segments, opened.getConfiguration(), opened.getUpgraded()));
     }
 
     /** Serves Pravega, and versions before 0.5.0. */
     private Future<Layout> lookUpSeparately() {
-        Future<StreamFormat> format = resources.streams().format(stream);
+        Future<StreamConfig> config = resources.streams().config(stream);
         return resources
                 .streams()
                 .currentSegments(stream)
                 .compose(segments -> segments.isEmpty()
                         ? Future.failedFuture(sealedError())
-                        : format.map(found -> new Layout(segments, found, false)));
+                        : config.map(found -> Layout.of(segments, found, false)));
     }
 
     SealedException sealedError() {

@@ -17,8 +17,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
@@ -69,6 +71,32 @@ final class ClientFormatsTest {
     private static void assertPosition(Position position, String hex) {
         assertThat(HEX.formatHex(position.toBytes())).isEqualTo(hex);
         assertThat(Position.fromBytes(HEX.parseHex(hex))).isEqualTo(position);
+    }
+
+    @Test
+    void storesHistoryWherePravegaSkipsIt() {
+        OptionalLong history = OptionalLong.of(0x0102030405060708L);
+        StreamCut plain = new StreamCut(STREAM, Map.of(0L, 100L));
+        StreamCut cut = plain.withHistory(history);
+        assertThat(cut).isEqualTo(plain).hasSameHashCodeAs(plain);
+        assertThat(HEX.formatHex(cut.toBytes()))
+                .isEqualTo("000102" + "00" + "0000000b" + "0005" + "73632f7374" + "01" + "00" + "2064" + "01"
+                        + "00000008" + "0102030405060708");
+        assertThat(HEX.formatHex(Base64.getDecoder().decode(cut.toText())))
+                .matches("1f8b0804.{12}" + "0c00" + "4852" + "0800" + "0102030405060708" + ".*");
+
+        Position position =
+                new Position(new TreeMap<>(Map.of(SEGMENT, new SegmentPosition(100, Optional.empty()))), history);
+        assertThat(HEX.formatHex(position.toBytes()))
+                .startsWith("000003")
+                .endsWith("02" + "00000008" + "0102030405060708");
+        assertThat(Position.fromBytes(position.toBytes()).toStreamCut(STREAM).history())
+                .isEqualTo(history);
+
+        for (StreamCut original : List.of(cut, plain, plain.withHistory(OptionalLong.of(0)))) {
+            assertThat(List.of(StreamCut.fromBytes(original.toBytes()), StreamCut.parse(original.toText())))
+                    .allMatch(copy -> copy.equals(original) && copy.history().equals(original.history()));
+        }
     }
 
     @Test

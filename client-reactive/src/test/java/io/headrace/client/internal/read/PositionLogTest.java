@@ -43,7 +43,6 @@ final class PositionLogTest {
             snapshots.add(log.snapshot());
             expected.add(new Position(model));
         }
-        assertThat(snapshots.stream().map(PositionLog.Snapshot::position).toList())
-                .isEqualTo(expected);
+        assertThat(snapshots.stream().map(PositionLog.Snapshot::get).toList()).isEqualTo(expected);
     }
 }

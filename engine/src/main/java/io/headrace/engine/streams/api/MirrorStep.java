@@ -3,6 +3,7 @@ package io.headrace.engine.streams.api;
 
 import io.headrace.engine.codec.WireName;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A change at the source that is applied to a mirrored stream. All steps are idempotent. */
 public sealed interface MirrorStep {
@@ -11,15 +12,24 @@ public sealed interface MirrorStep {
      * Creates the stream.
      *
      * @param history epoch 0 and the epochs that have not expired; only the last epoch's segments are created
+     * @param lineage null if the source is in history 0
      */
-    record Begin(StreamConfiguration configuration, List<Advance> history) implements MirrorStep {
+    record Begin(
+            StreamConfiguration configuration,
+            List<Advance> history,
+            @Nullable Lineage lineage) implements MirrorStep {
         public Begin {
             history = List.copyOf(history);
         }
+
+        public Begin(StreamConfiguration configuration, List<Advance> history) {
+            this(configuration, history, null);
+        }
     }
 
-    /** Applies a configuration without replacing any segments. */
-    record Configure(StreamConfiguration configuration) implements MirrorStep {}
+    /** Applies a configuration without replacing any segments, and the lineage unless it is null. */
+    record Configure(
+            StreamConfiguration configuration, @Nullable Lineage lineage) implements MirrorStep {}
 
     /**
      * Starts the next epoch and seals the segments that it replaces.
@@ -49,6 +59,10 @@ public sealed interface MirrorStep {
 
     record Seal() implements MirrorStep {}
 
-    /** Converts the mirrored stream into a regular stream. */
-    record Release() implements MirrorStep {}
+    /**
+     * Converts the mirrored stream into a regular stream.
+     *
+     * @param lengths null if the copy is complete; otherwise those of the open segments, at which a new history starts
+     */
+    record Release(@Nullable StreamCut lengths) implements MirrorStep {}
 }

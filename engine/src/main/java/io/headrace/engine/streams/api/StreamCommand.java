@@ -81,8 +81,12 @@ public sealed interface StreamCommand {
             ScopeConfiguration configuration,
             @Nullable CombinedStream combined) implements StreamCommand {}
 
-    /** Applies the settings that a mirror has stored, if any. It must precede the release of the streams. Reply: {@link StreamReply.ScopeMirrored}. */
-    record ReleaseScope(String scope, UUID mirror) implements StreamCommand {}
+    /**
+     * Applies the settings that a mirror has stored, if any. It must precede the release of the streams. Reply: {@link StreamReply.ScopeMirrored}.
+     *
+     * @param isRecovery whether the copy may lack streams
+     */
+    record ReleaseScope(String scope, UUID mirror, boolean isRecovery) implements StreamCommand {}
 
     /** Gets a scope's settings. Reply: {@link StreamReply.ScopeDescription}. Fails with NOT_FOUND if it does not exist. */
     record DescribeScope(String scope) implements StreamCommand {}

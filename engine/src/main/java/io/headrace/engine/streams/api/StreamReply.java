@@ -155,9 +155,23 @@ public sealed interface StreamReply {
      */
     record Identity(UUID id, int firstNumber) {}
 
-    /** A stream's configuration. */
-    record Configuration(StreamName stream, StreamConfiguration configuration, Identity identity)
-            implements StreamReply {}
+    /**
+     * A stream's configuration.
+     *
+     * @param lineage null if the stream is in history 0
+     */
+    record Configuration(
+            StreamName stream,
+            StreamConfiguration configuration,
+            Identity identity,
+            @Nullable Lineage lineage,
+            boolean isMirrored)
+            implements StreamReply {
+        /** Describes a stream that is neither mirrored nor recovered. */
+        public Configuration(StreamName stream, StreamConfiguration configuration, Identity identity) {
+            this(stream, configuration, identity, null, false);
+        }
+    }
 
     // ---------------------------------------------------------------------------------------------- segments
 

@@ -20,6 +20,9 @@ public interface FeedEnvironment extends FeedLoop {
     /** Looks up the current end of a stream. The future completes on the event loop, after this call has returned. */
     Future<StreamCut> tail(StreamName stream);
 
+    /** Returns a cut in the stream's current history, or fails if it follows lost events. Completes as {@link #tail} does. */
+    Future<StreamCut> toCurrentHistory(StreamCut cut);
+
     /**
      * Returns a stream's events, which may be emitted on any thread. Large events have no value.
      *

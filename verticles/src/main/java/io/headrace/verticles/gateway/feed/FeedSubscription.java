@@ -25,6 +25,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -132,7 +133,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         }
         hasSuppliedPosition = position.isKnown();
         Promise<Void> started = Promise.promise();
-        hub.lookUpTail(stream, found -> {
+        lookUpTail(found -> {
             if (found.succeeded() && state != State.CLOSED && tryAdmit(found.result())) {
                 if (from instanceof ReadFrom.Latest) {
                     position.moveTo(found.result());
@@ -143,6 +144,29 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
             started.complete();
         });
         return started.future();
+    }
+
+    /** Looks up the tail, and first moves the position to its history. Fails if the position follows lost events. */
+    private void lookUpTail(Consumer<AsyncResult<StreamCursor>> callback) {
+        hub.lookUpTail(stream, found -> {
+            if (found.failed()
+                    || state == State.CLOSED
+                    || !position.isOutside(found.result().history())) {
+                callback.accept(found);
+                return;
+            }
+            environment.toCurrentHistory(position.cursor().toCut()).onComplete(moved -> {
+                // The peer learns its first position from the start of the subscription.
+                if (moved.succeeded()
+                        && position.moveTo(StreamCursor.of(moved.result()))
+                        && tail != null
+                        && state != State.CLOSED) {
+                    reportPosition();
+                    var unused = sink.flush();
+                }
+                callback.accept(moved.failed() ? Future.failedFuture(moved.cause()) : found);
+            });
+        });
     }
 
     /** Fails the subscription if its owner cannot afford it. */
@@ -211,7 +235,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
 
     private void resolve() {
         leaveSource(State.RESOLVING);
-        hub.lookUpTail(stream, this::onTail);
+        lookUpTail(this::onTail);
     }
 
     private void onTail(AsyncResult<StreamCursor> found) {
@@ -417,6 +441,10 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
         if (progress == null) {
             return;
         }
+        if (position.isOutside(progress.history())) {
+            leaveSource(State.SUSPENDED);
+            return;
+        }
         if (position.advanceTo(progress)) {
             hasRetried = false;
             hasUnreportedProgress = true;
@@ -462,7 +490,7 @@ public final class FeedSubscription implements PeerSubscription, ReaderScheduler
                 reportPosition();
                 yield true;
             }
-            case DIVERGED -> {
+            case DIVERGED, OTHER_HISTORY -> {
                 leaveSource(State.SUSPENDED);
                 yield false;
             }

@@ -4,6 +4,7 @@ package io.headrace.verticles.gateway.feed;
 import io.headrace.client.ReadFrom;
 import io.headrace.formats.StreamCursor;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks a subscription's position at a cost per event that does not grow with the number of segments. */
@@ -17,6 +18,8 @@ final class SubscriberPosition {
         NEXT_WITH_NEW_SEGMENTS,
         /** The source is ahead for this event's keys but an epoch behind for others, so it cannot supply a position. */
         DIVERGED,
+        /** The stream was recovered, and either the source or the position has yet to notice. */
+        OTHER_HISTORY,
         /** The position points into the event, so it did not come from a reader. */
         INSIDE
     }
@@ -35,9 +38,14 @@ final class SubscriberPosition {
         return Objects.requireNonNull(cursor);
     }
 
-    /** Moves to a copy of the given cursor. Returns whether the segments have changed. */
+    /** Returns whether the position is known, and not in the given history. An unknown history matches any position. */
+    boolean isOutside(OptionalLong history) {
+        return cursor != null && history.isPresent() && !history.equals(cursor.history());
+    }
+
+    /** Moves to a copy of the given cursor. Returns whether the segments or the history have changed. */
     boolean moveTo(StreamCursor target) {
-        boolean hasChanged = cursor == null || !cursor.hasSameSegments(target);
+        boolean hasChanged = cursor == null || !cursor.hasSameSegments(target) || isOutside(target.history());
         cursor = target.copy();
         return hasChanged;
     }
@@ -55,6 +63,9 @@ final class SubscriberPosition {
 
     /** Classifies a source's next event, and adopts the source's segments if necessary. */
     Relation relate(FeedEvent event) {
+        if (isOutside(event.event().history())) {
+            return Relation.OTHER_HISTORY;
+        }
         int index = cursor == null ? -1 : cursor.indexOf(event.segment());
         if (index < 0) {
             if (event.segment() <= floor) {

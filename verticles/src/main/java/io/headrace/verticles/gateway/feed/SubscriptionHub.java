@@ -120,9 +120,10 @@ public final class SubscriptionHub {
         return feed == null || feed.isTerminated() ? null : feed;
     }
 
-    /** Starts a feed unless one is running. The tail must be recent, or later subscribers would wait for old events. */
+    /** Starts a feed unless one is running in the tail's history. The tail must be recent, or later subscribers would wait for old events. */
     void ensureFeed(StreamName stream, StreamCursor tail) {
-        if (!isClosed && feedOf(stream) == null) {
+        TailFeed running = feedOf(stream);
+        if (!isClosed && (running == null || !running.startedInHistoryOf(tail))) {
             TailFeed feed = new TailFeed(
                     environment, stream, tail, bufferBudget, () -> bufferBudget.limit() / Math.max(1, feeds.size()));
             feeds.add(feed);

@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -31,6 +32,7 @@ final class TailFeed {
 
     private final FeedEnvironment environment;
     private final StreamName stream;
+    private final OptionalLong history;
     private final int roundBytes;
     private final FeedReader reader;
     private final FeedBuffer<FeedEvent> events;
@@ -66,6 +68,7 @@ final class TailFeed {
             LongSupplier fairShare) {
         this.environment = environment;
         this.stream = stream;
+        this.history = tail.history();
         this.start = tail.copy();
         this.end = tail.copy();
         this.usedMillis = environment.nowMillis();
@@ -93,7 +96,12 @@ final class TailFeed {
 
     /** Returns whether this feed provides all events after a position, which must have the segments of a tail cut. */
     boolean covers(StreamCursor position) {
-        return position.hasReached(start);
+        return startedInHistoryOf(position) && position.hasReached(start);
+    }
+
+    /** A feed from before a recovery may have buffered lost events. */
+    boolean startedInHistoryOf(StreamCursor position) {
+        return history.isEmpty() || history.equals(position.history());
     }
 
     /** Returns a source that starts at the oldest buffered event. The listener is called in its rounds. */

@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway.http;
 
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.ReadFrom;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.SegmentRange;
 import io.headrace.client.Serializers;
@@ -36,6 +37,7 @@ final class GroupReport {
     private static final int MAX_SAMPLED_SEGMENTS = 32;
 
     private static final int MAX_CONCURRENT_SAMPLES = 4;
+    private static final int MAX_CONCURRENT_LOOKUPS = 32;
 
     /** Maximum number of segments in a response, largest backlog first. */
     private static final int MAX_SEGMENTS = 1_000;
@@ -54,11 +56,29 @@ final class GroupReport {
                             .sorted(Comparator.comparingLong(SegmentRange::length)
                                     .reversed())
                             .toList();
-                    return estimateBacklog(client, unread)
-                            .map(backlog -> json(group, description, lags, unread, backlog)
+                    return Single.zip(
+                            estimateBacklog(client, unread),
+                            positions(client, description),
+                            (backlog, positions) -> json(group, description, lags, unread, backlog, positions)
                                     .put("behindSeconds", lagSeconds(lags.values(), clock.instant())));
                 })
                 .flatMap(json -> json);
+    }
+
+    /** Returns the committed positions with their current history, which a group does not store. */
+    private static Single<JsonObject> positions(HeadraceClient client, ReaderGroupDescription description) {
+        return Flowable.fromIterable(description.confirmedCuts().values())
+                .concatMapEager(
+                        cut -> client.reader(cut.stream(), Serializers.bytes())
+                                .from(ReadFrom.cut(cut))
+                                .start()
+                                .toFlowable(),
+                        MAX_CONCURRENT_LOOKUPS,
+                        1)
+                .collect(
+                        JsonObject::new,
+                        (json, cut) -> json.put(
+                                cut.stream().toString(), StreamCursor.of(cut).toString()));
     }
 
     private static Single<List<UnreadRange>> estimateBacklog(HeadraceClient client, List<SegmentRange> unread) {
@@ -95,7 +115,8 @@ final class GroupReport {
             ReaderGroupDescription description,
             SortedMap<String, StreamLag> lags,
             List<SegmentRange> unread,
-            List<UnreadRange> backlog) {
+            List<UnreadRange> backlog,
+            JsonObject positions) {
         List<Member> members = description.members();
         SortedMap<String, StreamCut> committed = description.confirmedCuts();
         Map<String, String> readers = new HashMap<>();
@@ -116,9 +137,7 @@ final class GroupReport {
                 .forEach(checkpoint -> checkpoints.add(new JsonObject()
                         .put("checkpoint", checkpoint.name())
                         .put("waitingFor", new JsonArray(List.copyOf(checkpoint.waitingFor())))));
-        JsonObject positions = new JsonObject();
-        committed.forEach(
-                (stream, cut) -> positions.put(stream, StreamCursor.of(cut).toString()));
+
         JsonObject report = new JsonObject()
                 .put("group", group.scope() + "/" + group.name())
                 .put("streams", new JsonArray(List.copyOf(lags.keySet())))

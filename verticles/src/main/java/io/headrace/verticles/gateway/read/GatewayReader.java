@@ -149,8 +149,18 @@ public final class GatewayReader implements FeedEnvironment {
         return request.last() > 0
                 ? findLast(peer, request)
                 : resolve(request).compose(start -> sharedTail(request.stream())
-                        .map(tail -> new PageBounds(
-                                start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start, tail, List.of())));
+                        .compose(tail -> startOfPage(start, tail).map(from -> new PageBounds(from, tail, List.of()))));
+    }
+
+    /** A lost position must be reported as such even if it is beyond the tail, and the next page must be in the tail's history. */
+    private Future<ReadFrom> startOfPage(ReadFrom start, StreamCut tail) {
+        StreamCut supplied = ReadPositionFormat.cutOf(tail.stream(), start);
+        if (supplied == null) {
+            return Future.succeededFuture(start instanceof ReadFrom.Latest ? ReadFrom.cut(tail) : start);
+        }
+        return supplied.history().orElse(0) == tail.history().orElse(0)
+                ? Future.succeededFuture(start)
+                : toCurrentHistory(supplied).map(ReadFrom::cut);
     }
 
     /** A lookup takes one request per segment, so concurrent readers of a stream share it. */
@@ -229,6 +239,12 @@ public final class GatewayReader implements FeedEnvironment {
     @Override
     public Future<StreamCut> tail(StreamName stream) {
         return RxFutureAdapter.toFuture(context, client.administration().tail(stream));
+    }
+
+    @Override
+    public Future<StreamCut> toCurrentHistory(StreamCut cut) {
+        return RxFutureAdapter.toFuture(
+                context, reader(cut.stream(), ReadFrom.cut(cut)).start());
     }
 
     /** Reads the events of a page. Fails with {@link IllegalArgumentException} if it starts at a forged position. */

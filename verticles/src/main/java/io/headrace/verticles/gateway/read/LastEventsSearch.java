@@ -148,7 +148,9 @@ final class LastEventsSearch {
 
     /** May be subscribed only once. */
     Single<ReadStart> run() {
-        if (StreamCursor.of(progress.tail()).isBeyond(StreamCursor.of(tail))) {
+        // The reader checks a search that began in another history.
+        if (progress.tail().history().equals(tail.history())
+                && StreamCursor.of(progress.tail()).isBeyond(StreamCursor.of(tail))) {
             return Single.error(ReadPositionFormat.invalidPosition("is beyond the end of stream " + stream));
         }
         return reader.until(progress.tail())
@@ -273,7 +275,8 @@ final class LastEventsSearch {
                 .map(ids -> scans.stream()
                         .filter(scan -> ids.contains(scan.id()))
                         .collect(Collectors.toMap(SegmentScan::id, scan -> scan.selectedFrom)))
-                .map(offsets -> offsets.isEmpty() ? progress.tail() : new StreamCut(stream, offsets));
+                .map(offsets -> offsets.isEmpty() ? progress.tail() : new StreamCut(stream, offsets))
+                .map(start -> start.withHistory(tail.history()));
     }
 
     /** Returns the IDs of an epoch's segments, with those of the head in place of deleted ones. */

@@ -182,6 +182,11 @@ final class SimulatedStream implements FeedEnvironment {
     }
 
     @Override
+    public Future<StreamCut> toCurrentHistory(StreamCut cut) {
+        return delay(50).map(cut);
+    }
+
+    @Override
     public Flowable<Event<byte[]>> read(
             StreamName stream, ReadFrom from, @Nullable StreamCut until, EventFilter filter, int bufferBytes) {
         return Flowable.fromPublisher(subscriber -> {
