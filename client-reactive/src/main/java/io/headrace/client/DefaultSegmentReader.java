@@ -8,6 +8,7 @@ import io.headrace.client.spi.SegmentReader;
 import io.reactivex.rxjava3.core.Flowable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,11 @@ final class DefaultSegmentReader<T> implements SegmentReader<T> {
     @Override
     public void add(SegmentRange range) {
         applyChange(active -> active.add(range));
+    }
+
+    @Override
+    public void add(SegmentRange range, OptionalLong history) {
+        applyChange(active -> active.add(range, history));
     }
 
     @Override

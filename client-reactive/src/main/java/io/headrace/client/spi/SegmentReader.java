@@ -2,11 +2,14 @@
 package io.headrace.client.spi;
 
 import io.headrace.client.Administration;
+import io.headrace.client.Event;
 import io.headrace.client.EventReader;
+import io.headrace.client.LostPositionException;
 import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.SegmentRange;
 import io.reactivex.rxjava3.core.Flowable;
+import java.util.OptionalLong;
 
 /**
  * Reads segments from any number of streams into one {@link Flowable}, under a shared memory limit. Intended for
@@ -42,6 +45,14 @@ public interface SegmentReader<T> {
      *     segment is sealed
      */
     void add(SegmentRange range);
+
+    /**
+     * Like {@link #add(SegmentRange)}, and keeps track of the stream's history, which each event then {@linkplain Event#history reports}.
+     * The reader fails with {@link LostPositionException} if a restore or rebuild has lost events before its offset in the segment.
+     *
+     * @param history the history in which the start offset was saved, or empty to accept it in the current one
+     */
+    void add(SegmentRange range, OptionalLong history);
 
     /**
      * Pauses a segment. It may still be reported as finished or truncated. Has no effect if the segment is not being

@@ -159,6 +159,12 @@ final class RecoveredPositionTest extends CommandTest {
         String reported = json(send(request("/v1/scopes/" + scope + "/readergroups/readers/lag")))
                 .getJsonObject("committedPositions")
                 .getString(account.toString());
+        assertThat(groups.group("readers")
+                        .streamCuts()
+                        .blockingGet()
+                        .get(account.toString())
+                        .history())
+                .isEqualTo(client.administration().tail(account).blockingGet().history());
         assertThat(append(account, reported, "-200").statusCode()).isEqualTo(201);
         client.administration().truncate(StreamCut.fromBytes(kept.cut)).blockingAwait();
         assertThat(read(account, ReadFrom.earliest())).containsExactly("-100", "-200");

@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The state of a stream or reader group on the event bus. The bus can lose messages, and a subject can have several
@@ -40,7 +41,10 @@ public record StateNotification(String address, JsonObject state, long version) 
 
     static JsonObject cutsToJson(Map<String, StreamCut> cuts) {
         JsonObject json = new JsonObject();
-        cuts.forEach((stream, cut) -> json.put(stream, ReadPositionFormat.format(cut)));
+        // A group's state has no histories, and a checkpoint must have the same text in its reply and in its
+        // notification.
+        cuts.forEach(
+                (stream, cut) -> json.put(stream, ReadPositionFormat.format(cut.withHistory(OptionalLong.empty()))));
         return json;
     }
 

@@ -35,6 +35,7 @@ public final class HeadraceServer implements AutoCloseable {
     private final List<String> options;
     private final Map<String, String> environment =
             new HashMap<>(Map.of(ServerProcess.JAVA_OPTIONS_VARIABLE, JAVA_OPTIONS));
+    private final Path directory;
     private final Path clockFile;
     private Duration clockOffset = Duration.ZERO;
     private ReadyLine ready;
@@ -42,6 +43,7 @@ public final class HeadraceServer implements AutoCloseable {
     private HeadraceServer(Path directory, List<String> options) {
         this.server = new RestartableServer("server", directory.resolve("data"), directory);
         this.options = options;
+        this.directory = directory;
         this.clockFile = directory.resolve("clock");
         this.ready = server.start(options, environment);
     }
@@ -84,6 +86,32 @@ public final class HeadraceServer implements AutoCloseable {
         return HeadraceClient.connect(ClientOptions.of(URI.create(controller()))
                 .withTrust(Path.of(readyField("trust")))
                 .withCredentials(Credentials.password(readyField("user"), password)));
+    }
+
+    /** Backs up a scope, and returns an action that deletes and restores it. */
+    public Runnable backUp(String scope) {
+        String archive = directory.resolve("archive-" + scope).toUri().toString();
+        run("mirror", "--from", controller(), "--to", archive, scope);
+        return () -> {
+            try (HeadraceClient client = HeadraceClient.connect(URI.create(controller()))) {
+                client.administration()
+                        .deleteScopeRecursively(scope)
+                        .ignoreElement()
+                        .blockingAwait();
+            }
+            run("mirror", "release", "--quiet", "1ms", "--from", archive, "--to", controller(), scope);
+        };
+    }
+
+    private void run(String... arguments) {
+        try (ServerProcess command = ServerProcess.start(JAVA_OPTIONS, directory, arguments)) {
+            if (command.awaitExit() != 0) {
+                throw new AssertionError(command.errorLines());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new AssertionError(e);
+        }
     }
 
     /** Returns the server log. */

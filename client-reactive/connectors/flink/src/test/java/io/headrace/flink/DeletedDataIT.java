@@ -62,6 +62,31 @@ final class DeletedDataIT extends FlinkSourceTestBase {
         }
     }
 
+    @Tag("soak")
+    @Test
+    void rejectsOnlySavepointBeyondRestoredData() throws Exception {
+        StreamName stream = createStream("a", 1);
+        String kept = savepointAfterFirstEvents(stream);
+        Runnable restore = server.backUp(scope);
+        write(stream, 1);
+        JobClient ahead = start(source(stream), 1, kept);
+        awaitAll();
+        String lost = stop(ahead);
+        restore.run();
+        write(stream, 2);
+
+        JobClient failing = start(source(stream), 1, lost);
+        assertThatThrownBy(() -> failing.getJobExecutionResult().get())
+                .rootCause()
+                .hasMessageContaining("was restored or rebuilt");
+        JobClient resumed = start(source(stream), 1, kept);
+        awaitAll();
+        String current = stop(resumed);
+        write(stream, 1);
+        start(source(stream), 1, current);
+        awaitAll();
+    }
+
     @Test
     void failsOnOrCountsFullyTruncatedSegments() throws Exception {
         StreamName stream = createStream("a", 1);

@@ -3,6 +3,7 @@ package io.headrace.spark;
 
 import io.headrace.client.Administration;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.LostPositionException;
 import io.headrace.client.ReadFrom;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamCut;
@@ -13,11 +14,13 @@ import io.reactivex.rxjava3.core.Flowable;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -105,6 +108,7 @@ final class HeadraceMicroBatchStream
             until = tails(begin);
             target = until;
         }
+        checkIfRecovered(begin, until);
         List<StreamBacklog> backlogs = backlogs(begin, until);
         trimCaches(backlogs);
         Predicate<MicroBatch> fits = maxBytes(limit)
@@ -112,7 +116,34 @@ final class HeadraceMicroBatchStream
                 .orElse(batch -> true);
         return new BatchEndSelector(backlogs, WriteTimeIndex.of(client, maxBytes.isPresent()), fits)
                 .select()
-                .end();
+                .end()
+                .inHistoriesOf(until);
+    }
+
+    private void checkIfRecovered(StreamOffsets begin, StreamOffsets tails) {
+        check(begin.cuts().values().stream()
+                .filter(cut -> cut.history().orElse(0)
+                        != tails.cuts()
+                                .getOrDefault(cut.stream(), cut)
+                                .history()
+                                .orElse(0))
+                .toList());
+    }
+
+    /** Reports offsets that follow events which a restore or rebuild has lost. A checkpoint omits history 0. */
+    private void check(Collection<StreamCut> cuts) {
+        InterruptibleCalls.await(Flowable.fromIterable(cuts)
+                        .concatMapEager(cut -> client.reader(cut.stream(), Serializers.bytes())
+                                .from(ReadFrom.cut(cut.withHistory(
+                                        OptionalLong.of(cut.history().orElse(0)))))
+                                .start()
+                                .ignoreElement()
+                                .<String>toFlowable()
+                                .onErrorResumeNext(cause -> cause instanceof LostPositionException
+                                        ? Flowable.just(String.valueOf(cause.getMessage()))
+                                        : Flowable.error(cause)))
+                        .toList())
+                .forEach(readers.loss()::report);
     }
 
     /**
@@ -190,6 +221,8 @@ final class HeadraceMicroBatchStream
 
     @Override
     public InputPartition[] planInputPartitions(Offset from, Offset to) {
+        // A batch that is replayed from the checkpoint can end in lost data.
+        check(StreamOffsets.of(to).cuts().values());
         return partitioning.of(
                 admin,
                 MicroBatch.of(backlogs(StreamOffsets.of(from), StreamOffsets.of(to)))
@@ -206,6 +239,7 @@ final class HeadraceMicroBatchStream
         StreamOffsets begin = StreamOffsets.of(from);
         StreamOffsets until = tails(begin);
         target = until;
+        checkIfRecovered(begin, until);
         List<StreamBacklog> backlogs = backlogs(begin, until);
         trimCaches(backlogs);
         List<InputPartition> partitions = new ArrayList<>();
@@ -228,8 +262,9 @@ final class HeadraceMicroBatchStream
                             .putAll(cut.offsets()));
         }
         return StreamOffsets.of(positions.entrySet().stream()
-                .map(stream -> new StreamCut(stream.getKey(), stream.getValue()))
-                .toList());
+                        .map(stream -> new StreamCut(stream.getKey(), stream.getValue()))
+                        .toList())
+                .inHistoriesOf(Objects.requireNonNull(target));
     }
 
     @Override

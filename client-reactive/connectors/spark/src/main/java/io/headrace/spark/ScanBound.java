@@ -81,7 +81,9 @@ interface ScanBound {
             positions.replaceAll((segment, offset) -> offset == StreamCut.END_OF_SEGMENT
                     ? InterruptibleCalls.await(admin.segmentLength(stream, segment))
                     : offset);
-            return new StreamCut(stream, positions);
+            ReadFrom from = ReadFrom.cut(new StreamCut(stream, positions).withHistory(cut.history()));
+            return InterruptibleCalls.await(
+                    client.reader(stream, Serializers.bytes()).from(from).start());
         };
     }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.EventPointer;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectorLogCapture;
@@ -238,6 +239,30 @@ final class ReadingIT extends SparkTest {
                     .contains("0:2");
             assertThat(logged.text()).contains("WARN " + message + "0,", "WARN " + message + ((1L << 32) + 1));
         }
+    }
+
+    @Tag("soak")
+    @Test
+    void rejectsOnlyCheckpointBeyondRestoredData(@TempDir Path kept, @TempDir Path lost) throws Exception {
+        StreamName stream = new StreamName("restored", "a");
+        ADMIN.createScope(stream.scope())
+                .ignoreElement()
+                .andThen(ADMIN.createStream(stream, StreamConfiguration.fixed(1)))
+                .ignoreElement()
+                .blockingAwait();
+        write(stream, 0, 1);
+        readAvailable(streamingReader(stream), kept);
+        Runnable restore = SERVER.backUp(stream.scope());
+        write(stream, 1, 2);
+        readAvailable(streamingReader(stream), lost);
+        restore.run();
+        write(stream, 2, 4);
+
+        assertThatThrownBy(() -> readAvailable(streamingReader(stream), lost))
+                .hasStackTraceContaining("was restored or rebuilt");
+        assertThat(flatten(readAvailable(streamingReader(stream), kept))).hasSize(20);
+        write(stream, 4, 5);
+        assertThat(flatten(readAvailable(streamingReader(stream), kept))).hasSize(10);
     }
 
     @Test

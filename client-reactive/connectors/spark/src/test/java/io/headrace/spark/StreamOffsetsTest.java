@@ -18,6 +18,14 @@ final class StreamOffsetsTest {
         assertThat(StreamOffsets.parse(shuffled)).isEqualTo(StreamOffsets.parse(canonical));
     }
 
+    @Test
+    void omitsOnlyOriginalHistory() {
+        String recovered = "{\"a/b\":{\"0\":1,\"history\":5000000000}}";
+        assertThat(StreamOffsets.parse(recovered).json()).isEqualTo(recovered);
+        assertThat(StreamOffsets.parse("{\"a/b\":{\"0\":1,\"history\":0}}").json())
+                .isEqualTo("{\"a/b\":{\"0\":1}}");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

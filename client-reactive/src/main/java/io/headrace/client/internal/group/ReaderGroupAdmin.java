@@ -8,6 +8,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.Position;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Retention;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.UnavailableException;
@@ -311,6 +312,10 @@ public final class ReaderGroupAdmin {
         return Future.all(StreamCutConverter.byStream(offsets).values().stream()
                         .map(cut -> limiter.submit(
                                         () -> resources.streams().lineages().update(cut))
+                                // Access to a group does not imply access to its streams.
+                                .recover(cause -> cause instanceof RejectedException
+                                        ? Future.succeededFuture(cut)
+                                        : Future.failedFuture(cause))
                                 .map(labeled -> cuts.put(cut.stream().toString(), labeled)))
                         .toList())
                 .compose(labeled -> state.checkpoints().needsPruning()

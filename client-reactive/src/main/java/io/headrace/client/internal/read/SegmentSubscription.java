@@ -15,7 +15,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
@@ -78,12 +80,32 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
 
     /** Starts reading a segment, unless it is already being read. */
     public void add(SegmentRange range) {
+        open(range, null);
+    }
+
+    /** Like {@link #add(SegmentRange)}, for a start offset in the given history. Each segment moves to a new history by itself. */
+    public void add(SegmentRange range, OptionalLong history) {
+        String name = SegmentOperations.nameOf(range.stream(), range.segmentId());
+        open(
+                range,
+                new LineageMonitor(
+                        lanes.resources(),
+                        range.stream(),
+                        history,
+                        null,
+                        () -> lanes.contains(name)
+                                ? Map.of(range.segmentId(), lanes.lane(name).fetchPosition())
+                                : Map.of()));
+    }
+
+    private void open(SegmentRange range, @Nullable LineageMonitor monitor) {
         String name = SegmentOperations.nameOf(range.stream(), range.segmentId());
         if (!isDone() && !lanes.contains(name)) {
             lanes.open(
                     name,
                     new SegmentPosition(range.fromOffset(), Optional.empty()),
                     range.toOffset(),
+                    monitor,
                     lane -> finishSegment(name, new SegmentEvent.Finished<>(name, lane.fetchOffset())));
         }
     }

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.flink.connector.base.source.reader.RecordsWithSplitIds;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitReader;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitsAddition;
@@ -69,11 +70,13 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
     }
 
     private void read(SegmentSplit split) {
-        reader.add(new SegmentRange(
-                streamOf(split),
-                SegmentNames.id(split.splitId()),
-                split.offset(),
-                Math.max(split.offset(), split.end())));
+        reader.add(
+                new SegmentRange(
+                        streamOf(split),
+                        SegmentNames.id(split.splitId()),
+                        split.offset(),
+                        Math.max(split.offset(), split.end())),
+                split.history());
     }
 
     private static StreamName streamOf(SegmentSplit split) {
@@ -92,7 +95,8 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
             Event<byte[]> last = read.events().get(read.events().size() - 1);
             splits.put(
                     split.splitId(),
-                    split.withOffset(last.pointer().offset() + last.pointer().length()));
+                    split.withOffset(last.pointer().offset() + last.pointer().length())
+                            .withHistory(last.history()));
             return SegmentRecords.of(split.splitId(), read.events());
         }
         if (next instanceof SegmentEvent.Truncated<byte[]> truncated) {
@@ -128,7 +132,8 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
             truncatedSegments.inc();
             return finishSplit(split);
         }
-        SegmentSplit remaining = split.withOffset(startOffset);
+        // The reader has checked the split, but has not reported the history of the new offset.
+        SegmentSplit remaining = split.withOffset(startOffset).withHistory(OptionalLong.empty());
         splits.put(remaining.splitId(), remaining);
         read(remaining);
         return SegmentRecords.none();

@@ -4,11 +4,13 @@ package io.headrace.flink.source;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.OptionalLong;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 
 /** Serializes splits for savepoints. Reads all previous format versions. */
 public final class SegmentSplitSerializer implements SimpleVersionedSerializer<SegmentSplit> {
-    private static final int VERSION = 1;
+    /** Version 2 added the history. */
+    private static final int VERSION = 2;
 
     @Override
     public int getVersion() {
@@ -23,7 +25,7 @@ public final class SegmentSplitSerializer implements SimpleVersionedSerializer<S
     @Override
     public SegmentSplit deserialize(int version, byte[] bytes) throws IOException {
         SavepointSerialization.checkVersion(version, VERSION);
-        return SavepointSerialization.read(bytes, SegmentSplitSerializer::read);
+        return SavepointSerialization.read(bytes, in -> read(in, version > 1));
     }
 
     static void write(SegmentSplit split, DataOutputStream out) throws IOException {
@@ -32,9 +34,18 @@ public final class SegmentSplitSerializer implements SimpleVersionedSerializer<S
         out.writeLong(split.offset());
         out.writeLong(split.end());
         out.writeBoolean(split.isFinished());
+        out.writeBoolean(split.history().isPresent());
+        out.writeLong(split.history().orElse(0));
     }
 
-    static SegmentSplit read(DataInputStream in) throws IOException {
-        return new SegmentSplit(in.readUTF(), in.readDouble(), in.readLong(), in.readLong(), in.readBoolean());
+    static SegmentSplit read(DataInputStream in, boolean hasHistoryFields) throws IOException {
+        SegmentSplit split =
+                new SegmentSplit(in.readUTF(), in.readDouble(), in.readLong(), in.readLong(), in.readBoolean());
+        if (!hasHistoryFields) {
+            return split;
+        }
+        boolean isKnown = in.readBoolean();
+        long history = in.readLong();
+        return isKnown ? split.withHistory(OptionalLong.of(history)) : split;
     }
 }

@@ -9,6 +9,7 @@ import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A subtask's read position in a segment. Confined to the task thread. */
@@ -17,16 +18,18 @@ final class SegmentState {
     private final String stream;
     private final long segment;
     private long offset;
+    private OptionalLong history;
 
     SegmentState(SegmentSplit split) {
         this.split = split;
         this.stream = SegmentNames.stream(split.splitId());
         this.segment = SegmentNames.id(split.splitId());
         this.offset = split.offset();
+        this.history = split.history();
     }
 
     SegmentSplit toSplit() {
-        return split.withOffset(offset);
+        return split.withOffset(offset).withHistory(history);
     }
 
     long offset() {
@@ -36,6 +39,7 @@ final class SegmentState {
     /** Advances the position past a processed event. */
     void advancePast(Event<byte[]> event) {
         offset = event.pointer().offset() + event.pointer().length();
+        history = event.history();
     }
 
     /** Wraps an event for the deserializer. */

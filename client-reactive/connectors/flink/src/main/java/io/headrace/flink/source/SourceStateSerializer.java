@@ -14,8 +14,8 @@ import org.apache.flink.core.io.SimpleVersionedSerializer;
 
 /** Serializes enumerator state for savepoints. Reads all previous format versions. */
 public final class SourceStateSerializer implements SimpleVersionedSerializer<SourceState> {
-    /** Version 2 added the sealed streams. */
-    private static final int VERSION = 2;
+    /** Version 2 added the sealed streams, and version 3 the history of each split. */
+    private static final int VERSION = 3;
 
     @Override
     public int getVersion() {
@@ -66,7 +66,7 @@ public final class SourceStateSerializer implements SimpleVersionedSerializer<So
             }
             List<KnownSegment> segments = new ArrayList<>();
             for (int remaining = in.readInt(); remaining > 0; remaining--) {
-                SegmentSplit split = SegmentSplitSerializer.read(in);
+                SegmentSplit split = SegmentSplitSerializer.read(in, version > 2);
                 List<String> predecessors = readNames(in);
                 boolean hasSuccessors = in.readBoolean();
                 List<String> successors = readNames(in);

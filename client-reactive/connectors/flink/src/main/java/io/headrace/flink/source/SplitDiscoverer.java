@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -122,7 +123,8 @@ final class SplitDiscoverer {
         ReadFrontier frontier = frontier(stream, ends, Map.of());
         List<SegmentSplit> segments = new ArrayList<>();
         ReadFrontier.resultOf(frontier.initialOffsets(starts)).forEach((id, offset) -> {
-            SegmentSplit split = split(stream.toString(), id, lows.getOrDefault(id, 0.0), frontier);
+            SegmentSplit split = split(stream.toString(), id, lows.getOrDefault(id, 0.0), frontier)
+                    .withHistory(requested.history());
             segments.add(offset == StreamCut.END_OF_SEGMENT ? split.finishedAt(0) : split.withOffset(offset));
         });
         return new DiscoveredStream(stream.toString(), ends, segments);
@@ -214,11 +216,12 @@ final class SplitDiscoverer {
             ReadFrontier frontier = frontier(name, ends.getOrDefault(stream, Map.of()), prefetched);
             prefetched.putAll(fetchSuccessors(
                     name, ids.stream().filter(id -> !frontier.endsWithin(id)).toList()));
+            OptionalLong history = currentHistory(name, ids.get(0));
             List<Long> streamOpenSegments = openByStream.getOrDefault(stream, List.of());
             ids.forEach(id -> successorSplits.put(
                     SegmentNames.of(stream, id),
                     ReadFrontier.resultOf(frontier.successors(id, streamOpenSegments)).stream()
-                            .map(successor -> toSuccessorSplit(stream, successor, frontier))
+                            .map(successor -> toSuccessorSplit(stream, successor, frontier, history))
                             .toList()));
         });
         return successorSplits;
@@ -271,10 +274,20 @@ final class SplitDiscoverer {
         LOG.warn("Skipping missing data because failOnDataLoss is false; {}", loss);
     }
 
-    private static SuccessorSplit toSuccessorSplit(String stream, Successor successor, ReadFrontier frontier) {
+    private OptionalLong currentHistory(StreamName stream, long segment) {
+        ReadFrom anywhere = ReadFrom.cut(new StreamCut(stream, Map.of(segment, 0L)));
+        return client.reader(stream, Serializers.bytes())
+                .from(anywhere)
+                .start()
+                .blockingGet()
+                .history();
+    }
+
+    private static SuccessorSplit toSuccessorSplit(
+            String stream, Successor successor, ReadFrontier frontier, OptionalLong history) {
         StreamSegment segment = successor.segment();
         return new SuccessorSplit(
-                split(stream, segment.id(), segment.low(), frontier),
+                split(stream, segment.id(), segment.low(), frontier).withHistory(history),
                 successor.predecessors().stream()
                         .map(id -> SegmentNames.of(stream, id))
                         .toList());

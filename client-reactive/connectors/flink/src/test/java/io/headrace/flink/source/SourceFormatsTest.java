@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,11 @@ final class SourceFormatsTest {
 
     @Test
     void preservesSplitFormat() throws IOException {
-        assertThat(splits.serialize(SPLIT)).asHexString().isEqualToIgnoringCase(SPLIT_BYTES);
+        SegmentSplit recovered = SPLIT.withHistory(OptionalLong.of(9));
+        assertThat(splits.serialize(recovered))
+                .asHexString()
+                .isEqualToIgnoringCase(SPLIT_BYTES + "01" + "0000000000000009");
+        assertThat(splits.deserialize(2, splits.serialize(recovered))).isEqualTo(recovered);
         assertThat(splits.deserialize(1, HexFormat.of().parseHex(SPLIT_BYTES))).isEqualTo(SPLIT);
     }
 
@@ -35,7 +40,10 @@ final class SourceFormatsTest {
                 new TreeMap<>(Map.of("s/b", 4L)),
                 List.of(
                         new KnownSegment(SPLIT, List.of(), Optional.of(List.of("s/a/3.#epoch.3"))),
-                        new KnownSegment(SPLIT.withOffset(0), List.of(SPLIT.splitId()), Optional.empty())));
+                        new KnownSegment(
+                                SPLIT.withOffset(0).withHistory(OptionalLong.of(0)),
+                                List.of(SPLIT.splitId()),
+                                Optional.empty())));
         assertThat(states.deserialize(states.getVersion(), states.serialize(state)))
                 .isEqualTo(state);
     }
@@ -45,6 +53,14 @@ final class SourceFormatsTest {
         byte[] bytes = HexFormat.of().parseHex("01" + "00000001" + "0003732f62" + "00000000" + "00000000");
         assertThat(states.deserialize(1, bytes))
                 .isEqualTo(new SourceState(true, new TreeMap<>(Map.of("s/b", Map.of())), new TreeMap<>(), List.of()));
+    }
+
+    @Test
+    void readsVersion2StateWithoutHistories() throws IOException {
+        byte[] bytes = HexFormat.of()
+                .parseHex("01" + "00000000" + "00000001" + SPLIT_BYTES + "00000000" + "00" + "00000000" + "00000000");
+        assertThat(states.deserialize(2, bytes).segments())
+                .containsExactly(new KnownSegment(SPLIT, List.of(), Optional.empty()));
     }
 
     @Test
