@@ -24,7 +24,7 @@ public record TablePosition(Map<Long, Segment> segments) {
     /**
      * The state of one table segment.
      *
-     * @param length the version offset of the next change
+     * @param length the lowest version offset that the next change can have
      * @param modifiedMillis the time of the last change in milliseconds since the Unix epoch, by which the server
      *     recognizes positions that a restore has invalidated
      */
@@ -50,7 +50,7 @@ public record TablePosition(Map<Long, Segment> segments) {
         return segment == null ? -1 : segment.length();
     }
 
-    /** Returns an opaque, URL-safe text of about 17 characters per segment. */
+    /** Returns an opaque, URL-safe text of about 25 characters per segment. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(FORMAT);

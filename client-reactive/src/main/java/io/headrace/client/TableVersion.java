@@ -5,7 +5,7 @@ package io.headrace.client;
  * The version of a table entry, which changes on every update.
  *
  * @param segmentId the ID of the table segment that contains the key
- * @param offset a non-negative value that is unique to each update within the segment
+ * @param offset a non-negative value that is unique to each update within the segment; it is not a count or a size
  */
 public record TableVersion(long segmentId, long offset) {
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param position the table position of the first unread change, or {@link #NO_POSITION}
  * @param length the segment's length at the last reply
  * @param modifiedMillis the time at which the segment reached that length, in milliseconds since the Unix epoch; it
- *     distinguishes the versions that are assigned again after a restore
+ *     distinguishes histories that have reached the same length
  */
 public record TableWatchCursor(Phase phase, long position, long length, long modifiedMillis) {
     /** The position of a watcher that needs another snapshot before it can read changes. */

@@ -80,6 +80,7 @@ final class MirroredSegmentHandler {
             Turn<SegmentCommand, SegmentReply> turn) {
         if (segment.table != null && segment.attribute(command.mirror()) == MirrorTableClaim.CLAIMED) {
             recordClaim(segment, command.mirror(), MirrorTableClaim.RELEASED, turn);
+            segment.table.skipToClock();
         }
         if (command.mirror().equals(segment.mirror)) {
             new SegmentRecord.SetMirror(segment.id, null).logTo(turn);

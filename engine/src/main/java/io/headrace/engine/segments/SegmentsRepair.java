@@ -38,7 +38,7 @@ public final class SegmentsRepair {
     public static final long MAX_UNVERIFIED_BYTES = 1L << 40;
 
     /**
-     * The result for one segment, in bytes.
+     * The result for one segment, in bytes or, for a table, in entries.
      *
      * @param intact the readable data, including {@code recovered}
      * @param recovered the data that was found through chunk labels
@@ -47,7 +47,13 @@ public final class SegmentsRepair {
      * @param isLossUnknown whether no checkpoint has the segment, so that {@code lost} omits an unknown amount
      */
     public record Outcome(
-            String segment, long intact, long recovered, long lost, long lastChangeMillis, boolean isLossUnknown) {}
+            String segment,
+            boolean isTable,
+            long intact,
+            long recovered,
+            long lost,
+            long lastChangeMillis,
+            boolean isLossUnknown) {}
 
     private final SegmentsState state;
     private final ChunkRecovery recovery;
@@ -113,15 +119,21 @@ public final class SegmentsRepair {
         if (segment.name.contains(ORPHAN_SUFFIX) || !isOrphan.test(segment.name)) {
             return;
         }
-        long bytes = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
-        if (bytes > 0) {
-            findings.accept(segment.name, bytes + " bytes are lost: the segment is not in the stream metadata");
+        if (sizeOf(segment) > 0) {
+            findings.accept(
+                    segment.name,
+                    sizeOf(segment) + (segment.table == null ? " bytes" : " entries")
+                            + " are lost: the segment is not in the stream metadata");
         }
         segment.sealed = true;
         List<DamagedRange> losses = losses(segment, 0, segment.length);
         state.damage().remove(id, 0, Long.MAX_VALUE);
         state.rename(segment, segment.name + ORPHAN_SUFFIX + epoch);
         losses.forEach(loss -> markLost(segment, loss.from(), loss.to(), causeOf(loss)));
+    }
+
+    private static long sizeOf(Segment segment) {
+        return segment.table == null ? segment.length - segment.startOffset : segment.table.count();
     }
 
     /**
@@ -307,11 +319,12 @@ public final class SegmentsRepair {
     /** Reports a segment's remaining losses as findings, and returns its result. */
     public Outcome finish(long id) {
         Segment segment = Objects.requireNonNull(state.find(id));
-        long size = segment.table == null ? segment.length - segment.startOffset : segment.table.length();
+        long size = sizeOf(segment);
         int suffix = segment.name.indexOf(ORPHAN_SUFFIX);
         if (suffix >= 0) {
             return new Outcome(
                     segment.name.substring(0, suffix),
+                    segment.table != null,
                     0,
                     0,
                     segment.name.endsWith(ORPHAN_SUFFIX + epoch) ? size : 0,
@@ -329,6 +342,7 @@ public final class SegmentsRepair {
                 : size == 0 ? 0 : segment.times.lastMillisOf(segment.length - 1);
         return new Outcome(
                 segment.name,
+                segment.table != null,
                 size - lost,
                 Math.min(size - lost, recoveredBytes.getOrDefault(id, 0L)),
                 lost,

@@ -402,7 +402,7 @@ public final class SegmentsState {
         long millis = body.readLong();
         table.apply(type, body, (key, position) -> {
             if (table.keyLength() > 0) {
-                tableChanges.add(segment.id, key, position, segment.lastModifiedMillis);
+                tableChanges.add(segment.id, key, table.length(), segment.lastModifiedMillis);
             }
             segment.lastModifiedMillis = millis;
         });

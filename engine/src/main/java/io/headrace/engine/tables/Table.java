@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * value, and, for tables with variable-length keys, one from version to key. The length and entry count are fields.
  * Only {@link #apply} changes this state, and it reads neither map.
  *
- * <p>A version is the position that the entry would have if all changes were written sequentially, so versions are
- * strictly increasing within a table.
+ * <p>A version is the position that the entry would have if all changes were written sequentially, with gaps. Versions are
+ * strictly increasing within a table. The loaded state may come from a backup, a mirror or an old checkpoint, and clients may
+ * still hold versions of the lost changes. The first change of each instance therefore skips to a position derived from the time.
  */
 public final class Table {
     /** Maximum key size, in bytes. */
@@ -36,6 +37,14 @@ public final class Table {
     /** Per-entry overhead added to the key and value size, in bytes. */
     public static final int ENTRY_OVERHEAD = 17;
 
+    /** A table that is written at less than 1 GB/s on average stays behind the clock. */
+    private static final long POSITIONS_PER_MILLI = 1 << 20;
+
+    /** The year 2109. Later positions would not fit in the text of a watch position. */
+    private static final long MAX_CLOCK_MILLIS = 1L << 42;
+
+    private static final long UNDECIDED = -1;
+
     private final KeyedState state;
     private final long id;
     private final int keyLength;
@@ -44,6 +53,9 @@ public final class Table {
 
     private long length;
     private long count;
+
+    /** The lowest position that this instance assigns. It is not durable, because each record contains its position. */
+    private long minPosition = UNDECIDED;
 
     /** A partial value to be completed by the next record; null between batches. */
     private @Nullable ByteBuf part;
@@ -118,9 +130,22 @@ public final class Table {
         return keyLength;
     }
 
-    /** Returns the position of the next entry. */
+    /** Returns the position after the last change, or 0 if there was none. It includes gaps, so it is not a size. */
     public long length() {
         return length;
+    }
+
+    /** Returns the position of the next change. */
+    long nextPosition(long now) {
+        if (minPosition == UNDECIDED) {
+            minPosition = Math.max(0, Math.min(now, MAX_CLOCK_MILLIS)) * POSITIONS_PER_MILLI;
+        }
+        return Math.max(length, minPosition);
+    }
+
+    /** Makes later versions exceed all that another server can have assigned so far. */
+    public void skipToClock() {
+        minPosition = UNDECIDED;
     }
 
     /** Returns the number of keys. */
@@ -201,7 +226,8 @@ public final class Table {
     /**
      * Applies a record whose header has already been read from {@code body}.
      *
-     * @param listener receives each changed key, which it must not modify, and the position of the change
+     * @param listener receives each changed key, which it must not modify, and the position of the change, before
+     *     {@link #length} advances
      */
     public void apply(int type, ByteBuf body, ObjLongConsumer<byte[]> listener) {
         switch (type) {
@@ -216,18 +242,19 @@ public final class Table {
     }
 
     private void put(ByteBuf in, ObjLongConsumer<byte[]> listener) {
-        length = in.readLong();
+        long position = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
             long previous = in.readLong();
             byte[] key = new byte[in.readUnsignedShort()];
             int rest = in.readInt();
             in.readBytes(key);
-            byte[] stored = encodeValue(length, rest, in);
+            byte[] stored = encodeValue(position, rest, in);
             entries.put(key, stored);
-            indexChange(previous, key);
-            listener.accept(key, length);
+            indexChange(previous, position, key);
+            listener.accept(key, position);
             count += previous == TableKey.ABSENT ? 1 : 0;
-            length += entryBytes(key.length, stored.length - Long.BYTES);
+            position += entryBytes(key.length, stored.length - Long.BYTES);
+            length = position;
         }
     }
 
@@ -246,7 +273,7 @@ public final class Table {
     }
 
     private void remove(ByteBuf in, ObjLongConsumer<byte[]> listener) {
-        length = in.readLong();
+        long position = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
             long previous = in.readLong();
             byte[] key = new byte[in.readUnsignedShort()];
@@ -255,18 +282,19 @@ public final class Table {
             if (changes != null) {
                 changes.remove(encodeVersion(previous));
             }
-            listener.accept(key, length);
+            listener.accept(key, position);
             count--;
-            length += entryBytes(key.length, 0);
+            position += entryBytes(key.length, 0);
+            length = position;
         }
     }
 
-    private void indexChange(long previous, byte[] key) {
+    private void indexChange(long previous, long version, byte[] key) {
         if (changes != null) {
             if (previous != TableKey.ABSENT) {
                 changes.remove(encodeVersion(previous));
             }
-            changes.put(encodeVersion(length), key);
+            changes.put(encodeVersion(version), key);
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
  * key, so that it can be applied without reading the table.
  *
  * <p>An entry's version is its position. A put advances the position by {@value Table#ENTRY_OVERHEAD} bytes plus the
- * key and value lengths, and a removal by the same overhead plus the key length.
+ * key and value lengths, and a removal by the same overhead plus the key length. A record may start after a gap.
  */
 public sealed interface TableRecord extends LogRecord {
     int PUT = 21;

@@ -129,7 +129,7 @@ final class TableUpdateHandler {
         List<Long> assigned = new ArrayList<>(entries.size());
         List<TableRecord.Put.Stored> open = new ArrayList<>();
         int openBytes = 0;
-        long first = table.length();
+        long first = table.nextPosition(now);
         long position = first;
         for (TableEntry entry : entries) {
             ByteBuf value = entry.value();
@@ -170,7 +170,7 @@ final class TableUpdateHandler {
             }
             TableRecord.Remove.Removed removed = new TableRecord.Remove.Removed(previous, requested.key());
             if (openBytes + removed.size() > TableRecord.Remove.MAX_KEY_BYTES) {
-                log.accept(new TableRecord.Remove(table.id(), now, table.length(), open));
+                log.accept(new TableRecord.Remove(table.id(), now, table.nextPosition(now), open));
                 open = new ArrayList<>();
                 openBytes = 0;
             }
@@ -179,7 +179,7 @@ final class TableUpdateHandler {
             versions.put(key, TableKey.ABSENT);
         }
         if (!open.isEmpty()) {
-            log.accept(new TableRecord.Remove(table.id(), now, table.length(), open));
+            log.accept(new TableRecord.Remove(table.id(), now, table.nextPosition(now), open));
         }
     }
 

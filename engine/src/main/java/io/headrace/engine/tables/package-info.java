@@ -11,7 +11,8 @@
  *
  * <p><b>Updates.</b> A command checks its conditions and logs the outcome, including each key's new and previous
  * version. {@code apply} therefore needs no reads, and entries need not be in memory. A version is the position that
- * the entry would have in a per-table log, so it increases with every change and is never reused.
+ * the entry would have in a per-table log, so it increases with every change. Gaps that follow the clock
+ * keep it from being reused after a restore or rebuild.
  *
  * <p><b>Gets.</b> A stale owner could return an outdated value, so every reply about specific keys, whether a value or
  * a failed condition, is confirmed through the log. This makes updates and gets linearizable.

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class TableModel {
     private static final int OVERHEAD = 17;
 
+    /** The position that the clock of {@link SegmentsTestRig} gives to a table's first change. */
+    static final long FIRST_POSITION = 1_000_000L << 20;
+
     static final class ModelTable {
         final long serial;
         final int keyLength;
@@ -113,6 +116,7 @@ final class TableModel {
         }
         List<Long> versions = new ArrayList<>();
         for (TableEntry entry : put.entries()) {
+            table.length = Math.max(table.length, FIRST_POSITION);
             versions.add(table.length);
             table.entries.put(entry.key(), new TableEntry(entry.key(), table.length, entry.value()));
             table.length +=

@@ -174,7 +174,9 @@ class TableModelTest {
             ByteBuf to = random.nextInt(4) == 0 ? none : key(true);
             return tableOperation(name, new TableCommand.ReadPage(withValues, none, from, to, limit));
         } else if (kind < 960) {
-            long from = table == null || table.length == 0 ? 0 : random.nextLong(table.length + 1);
+            long from = table == null || table.length == 0
+                    ? 0
+                    : random.nextLong(TableModel.FIRST_POSITION - 1, table.length + 1);
             return tableOperation(name, new TableCommand.ReadChanges(from, 1 + random.nextInt(20)));
         }
         return tableOperation(name, new TableCommand.GetInfo());

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,13 @@ class TableSegmentHandlerTest {
     private static final SegmentReply OK = SegmentReply.Ok.INSTANCE;
 
     private final SegmentsTestRig rig = new SegmentsTestRig();
+
+    /** Versions then start at 0. */
+    @BeforeEach
+    void resetClock() {
+        rig.now = 0;
+        rig.crash();
+    }
 
     @AfterEach
     void close() {

@@ -29,6 +29,7 @@ class TableTest {
     private final Table hashed = new Table(state, 1, 0);
     private final Table fixed = new Table(state, 2, 3);
     private final List<Integer> recordBytes = new ArrayList<>();
+    private long now;
 
     /** Receives a replay of all logged records and must end up in the same state. */
     private final LayeredState replayed = new LayeredState();
@@ -54,7 +55,7 @@ class TableTest {
     }
 
     private TableReply execute(Table table, TableCommand command) {
-        return table.execute(command, 1000, record -> apply(table, record));
+        return table.execute(command, now, record -> apply(table, record));
     }
 
     private void apply(Table table, LogRecord record) {
@@ -119,6 +120,29 @@ class TableTest {
         assertThat(get(fixed, "abd")).isEqualTo(entry("abd", ABSENT, ""));
         assertThat(put(fixed, entry("abd", ABSENT, "x"))).isEqualTo(stored(83L));
         assertThat(execute(fixed, new TableCommand.GetInfo())).isEqualTo(new TableReply.Info(104, 2, 3));
+    }
+
+    @Test
+    void skipsToClockOnlyWithFirstChange() {
+        now = 3;
+        assertThat(put(hashed, entry("a", ANY, "1"))).isEqualTo(stored(3L << 20));
+        now = 5;
+        assertThat(put(hashed, entry("b", ANY, "2"))).isEqualTo(stored((3L << 20) + 19));
+
+        hashed.skipToClock();
+        remove(hashed, key("a", 3L << 20));
+        assertThat(put(hashed, entry("c", ANY, "3"))).isEqualTo(stored((5L << 20) + 18));
+        assertThat(execute(hashed, new TableCommand.ReadChanges((3L << 20) + 38, 9)))
+                .isEqualTo(new TableReply.Changes(List.of(entry("c", (5L << 20) + 18, "3")), true, hashed.length()));
+    }
+
+    @Test
+    void keepsVersionsIncreasingWithWrongClock() {
+        now = Long.MAX_VALUE;
+        assertThat(put(hashed, entry("a", ANY, "1"))).isEqualTo(stored(1L << 62));
+        now = -1;
+        hashed.skipToClock();
+        assertThat(put(hashed, entry("a", ANY, "2"))).isEqualTo(stored((1L << 62) + 19));
     }
 
     @Test

@@ -20,6 +20,7 @@ final class RebuildReport {
     private static final int MAX_LISTED_PARTITIONS = 8;
 
     private final Map<String, Outcome> streams = new TreeMap<>();
+    private final Map<String, Outcome> tables = new TreeMap<>();
     private final Map<String, String> groups = new TreeMap<>();
     private final Map<String, List<String>> partitionsByProblem = new LinkedHashMap<>();
     private final List<String> findings = new ArrayList<>();
@@ -29,7 +30,7 @@ final class RebuildReport {
         SegmentName.parse(outcome.segment())
                 .filter(name -> !isInternal(name)
                         && SegmentName.parent(outcome.segment()).isEmpty())
-                .ifPresent(name -> streams.merge(name.scopedStream(), outcome, RebuildReport::sum));
+                .ifPresent(name -> (outcome.isTable() ? tables : streams).merge(name.scopedStream(), outcome, RebuildReport::sum));
     }
 
     private static boolean isInternal(SegmentName name) {
@@ -39,6 +40,7 @@ final class RebuildReport {
     private static Outcome sum(Outcome one, Outcome other) {
         return new Outcome(
                 "",
+                one.isTable(),
                 one.intact() + other.intact(),
                 one.recovered() + other.recovered(),
                 one.lost() + other.lost(),
@@ -68,7 +70,13 @@ final class RebuildReport {
                 format,
                 cells(
                         "total",
-                        streams.values().stream().reduce(new Outcome("", 0, 0, 0, 0, false), RebuildReport::sum)));
+                        streams.values().stream().reduce(new Outcome("", false, 0, 0, 0, 0, false), RebuildReport::sum)));
+        printSection(
+                out,
+                "Tables",
+                tables.entrySet().stream()
+                        .map(table -> table.getKey() + ": " + describeTable(table.getValue()))
+                        .toList());
         printSection(
                 out,
                 "Reader groups",
@@ -90,8 +98,17 @@ final class RebuildReport {
             Units.bytes(totals.intact()),
             Units.bytes(totals.recovered()),
             totals.isLossUnknown() ? "unknown" : Units.bytes(totals.lost()),
-            totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000)
+            lastChange(totals)
         };
+    }
+
+    private static String describeTable(Outcome totals) {
+        return "entries: " + totals.intact() + ", last update: " + lastChange(totals)
+                + (totals.isLossUnknown() ? ", loss: unknown" : totals.lost() > 0 ? ", loss: " + totals.lost() : "");
+    }
+
+    private static String lastChange(Outcome totals) {
+        return totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000).toString();
     }
 
     private static String abbreviate(List<String> names) {

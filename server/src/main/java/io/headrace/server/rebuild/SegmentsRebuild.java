@@ -139,7 +139,7 @@ final class SegmentsRebuild implements ChunkInventory.PieceSource {
         for (String segment : repair.recovery().segments()) {
             long bytes = repair.recovery().unclaimedBytes(segment);
             if (bytes > 0) {
-                report.addSegment(new SegmentsRepair.Outcome(segment, 0, 0, bytes, 0, false));
+                report.addSegment(new SegmentsRepair.Outcome(segment, false, 0, 0, bytes, 0, false));
                 report.addFinding(segment, bytes + " bytes are lost: the segment is not in the stream metadata");
             }
         }

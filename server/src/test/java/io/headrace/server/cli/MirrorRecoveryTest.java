@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -79,6 +80,36 @@ final class MirrorRecoveryTest extends CommandTest {
         deleteScope();
         ok(restore);
         ok(backup);
+    }
+
+    @Test
+    void rejectsTableVersionsOfLostHistories() {
+        createTable("0");
+        ok(backup);
+        List<String> lost = new ArrayList<>(List.of(tableVersion()));
+        for (int history = 1; history <= 3; history++) {
+            try (TestServer fresh = TestServer.in(data.resolve("history-" + history))) {
+                environment.put("HEADRACE_CONTROLLER", fresh.controller().getAuthority());
+                if (history < 3) {
+                    ok("mirror release --quiet 1ms --from " + archive.toUri() + " --to " + fresh.controller() + " "
+                            + scope);
+                } else {
+                    createTable("0");
+                }
+                for (int update = 0; update < 2; update++) {
+                    for (String version : lost) {
+                        fails("kvt put " + scope + "/table aa x --if-version " + version);
+                    }
+                    lost.add(tableVersion());
+                    ok("kvt put " + scope + "/table aa " + history + " --if-version " + tableVersion());
+                }
+                lost.add(tableVersion());
+            }
+        }
+    }
+
+    private String tableVersion() {
+        return ok("kvt get -o json " + scope + "/table aa").json().getString("version");
     }
 
     @Test

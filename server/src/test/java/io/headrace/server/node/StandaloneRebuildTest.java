@@ -18,11 +18,14 @@ import io.headrace.server.cluster.HdfsProcess;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.rebuild.StorageInspector;
 import io.headrace.server.settings.ServerTiming;
+import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -222,6 +225,31 @@ final class StandaloneRebuildTest {
 
         apply(0, "third");
         withServer("third", () -> assertThat(run("read shop/orders")).isEqualTo(events(0, 4_000)));
+    }
+
+    private String putPrice(String price) {
+        run("kvt put shop/prices tea " + price);
+        return new JsonObject(run("kvt get -o json shop/prices tea")).getString("version");
+    }
+
+    @Test
+    void keepsRecoveredTableVersionsAndDoesNotReuseLostOnes() throws Exception {
+        List<String> versions = new ArrayList<>();
+        withServer("lost", () -> {
+            run("scope create shop");
+            run("kvt create shop/prices");
+            versions.add(putPrice("1"));
+        });
+        Path earlier = DirectoryTrees.copy(directory.resolve("storage"), directory.resolve("earlier"));
+        withServer("lost", () -> versions.add(putPrice("2")));
+        DirectoryTrees.restore(earlier, directory.resolve("storage"));
+
+        String report = apply(0, "new");
+        withServer("new", () -> {
+            run("kvt put shop/prices tea 3 --if-version " + versions.get(0));
+            run(1, "kvt put shop/prices tea 4 --if-version " + versions.get(1), "");
+        });
+        assertThat(report).containsPattern("total +0 B").contains("shop/prices_kvtable: entries: 1, last update: 2");
     }
 
     @Test

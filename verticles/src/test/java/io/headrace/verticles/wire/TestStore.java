@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.engine.partition.Clock;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -69,6 +70,10 @@ final class TestStore implements AutoCloseable {
     }
 
     TestStore(Vertx vertx, WireOptions options, long requestBytes, AccessService access) {
+        this(vertx, options, requestBytes, access, System::currentTimeMillis);
+    }
+
+    TestStore(Vertx vertx, WireOptions options, long requestBytes, AccessService access, Clock clock) {
         this.vertx = vertx;
         timer = vertx.setPeriodic(10, id -> ticks.increment());
         host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
@@ -78,7 +83,7 @@ final class TestStore implements AutoCloseable {
                 logs,
                 logs,
                 loop,
-                System::currentTimeMillis,
+                clock,
                 new SplittableRandom(1),
                 PartitionOptions.DEFAULT,
                 listener);

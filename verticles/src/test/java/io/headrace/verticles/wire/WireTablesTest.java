@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.verticles.wire;
 
+import io.headrace.security.AccessService;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,7 +80,8 @@ final class WireTablesTest {
     @BeforeEach
     void setUp(Vertx vertx) {
         this.vertx = vertx;
-        store = new TestStore(vertx);
+        // With this clock, versions start at 0.
+        store = new TestStore(vertx, TestStore.OPTIONS, 64 * MIB, AccessService.OPEN, () -> 0);
         create();
     }
 

@@ -7,7 +7,7 @@ package io.headrace.mirror.endpoint;
  *
  * @param keyLength the key length in bytes, or 0 for variable-length keys
  * @param createdMillis the creation time in Unix milliseconds, or 0 if unknown
- * @param length an upper bound for the total size of the entries, in bytes
+ * @param length an upper bound for the total size of the entries, in bytes; on Headrace, it is far higher
  * @param entries the approximate number of entries, or 0 if unknown
  */
 public record TableSegmentState(int keyLength, long createdMillis, long length, long entries) {}
