@@ -151,8 +151,8 @@ public final class KeyValueTable<K, V> {
      * Continues a {@linkplain #watch(TableRange) watch}. It starts with a snapshot only if the server does not have all
      * changes since the position.
      *
-     * @param from the position of a {@link TableChange.CaughtUp} from a watch that covered this range, or
-     *     {@link TablePosition#END} to skip the existing entries
+     * @param from the position of a {@link TableChange.CaughtUp}, or {@link TablePosition#END} to skip the existing
+     *     entries; unless it is from a watch of the same range or of the whole table, a snapshot follows
      */
     public Flowable<TableChange<K, V>> watch(TableRange range, TablePosition from) {
         return Flowable.fromPublisher(

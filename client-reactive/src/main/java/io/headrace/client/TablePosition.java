@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 
 /**
  * A point in a table's changes, from which a {@linkplain KeyValueTable#watch(TableRange, TablePosition) watch} can
- * continue. To store a position, use {@link #toString} and {@link #parse}.
+ * continue. To store a position, use {@link #toString} and {@link #parse}. The position of a watch of the whole table is valid for
+ * any range; any other is valid only for its own range.
  *
  * @param segments the state of each watched table segment, by segment ID; a recreated table has other IDs
  */
@@ -26,7 +27,8 @@ public record TablePosition(Map<Long, Segment> segments) {
      *
      * @param length the lowest version offset that the next change can have
      * @param modifiedMillis the time of the last change in milliseconds since the Unix epoch, by which the server
-     *     recognizes positions that a restore has invalidated
+     *     recognizes positions that a restore has invalidated; unless the whole table was watched, it is mixed with a
+     *     hash of the range
      */
     public record Segment(long length, long modifiedMillis) {}
 
@@ -50,7 +52,7 @@ public record TablePosition(Map<Long, Segment> segments) {
         return segment == null ? -1 : segment.length();
     }
 
-    /** Returns an opaque, URL-safe text of about 25 characters per segment. */
+    /** Returns an opaque, URL-safe text of 25 to 30 characters per segment. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(FORMAT);

@@ -17,6 +17,7 @@ import io.headrace.client.internal.table.TableLayout.Partition;
 import io.headrace.client.internal.table.TableWatchState.Read;
 import io.headrace.client.internal.wire.StoreConnectionPool;
 import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
+import io.headrace.client.spi.TablePositionMask;
 import io.headrace.codecs.flow.Backoff;
 import io.headrace.codecs.wire.FailureReply.ErrorMessage;
 import io.headrace.codecs.wire.Reply;
@@ -37,6 +38,7 @@ public final class TableWatchSubscription<K, V> extends LoopSubscription<TableCh
     private final LoopResources resources;
     private final TableAccessor<K, V> access;
     private final TableRange range;
+    private final TablePositionMask mask;
     private final @Nullable TablePosition from;
     private final Map<Long, String> segmentNames = new HashMap<>();
     /** Null until the table's layout is known, and after termination. */
@@ -54,7 +56,8 @@ public final class TableWatchSubscription<K, V> extends LoopSubscription<TableCh
         this.resources = resources;
         this.access = access;
         this.range = range;
-        this.from = from;
+        this.mask = TablePositionMask.of(range);
+        this.from = from == null ? null : mask.remove(from);
     }
 
     /**
@@ -115,7 +118,11 @@ public final class TableWatchSubscription<K, V> extends LoopSubscription<TableCh
 
     @Override
     protected void emitNext() {
-        emit(Objects.requireNonNull(state).next());
+        TableChange<K, V> change = Objects.requireNonNull(state).next();
+        emit(
+                change instanceof TableChange.CaughtUp<K, V> caughtUp
+                        ? new TableChange.CaughtUp<>(mask.apply(caughtUp.position()))
+                        : change);
     }
 
     @Override

@@ -82,6 +82,24 @@ final class TableWatchTest extends ClientTest {
     }
 
     @Test
+    void continuesOnlyFromPositionThatCoversRange() {
+        put("a1", "1");
+        put("b1", "1");
+        TablePosition ofTable = end();
+        TablePosition ofPrefix = TablePosition.parse(table.watch(TableRange.prefix("a"))
+                .ofType(CaughtUp.class)
+                .blockingFirst()
+                .position()
+                .toString());
+        put("a2", "2");
+
+        assertThat(catchUp(TableRange.prefix("b"), ofPrefix)).containsExactly("SnapshotStart", "b1=1", "SnapshotEnd");
+        assertThat(catchUp(ofPrefix)).contains("SnapshotStart", "b1=1");
+        assertThat(catchUp(TableRange.prefix("a"), ofPrefix)).containsExactly("a2=2");
+        assertThat(catchUp(TableRange.prefix("a"), ofTable)).containsExactly("a2=2");
+    }
+
+    @Test
     void continuesAcrossValueThatSpansLogRecords() {
         TablePosition position = end();
         String large = "x".repeat(1016 << 10);
@@ -163,7 +181,11 @@ final class TableWatchTest extends ClientTest {
     }
 
     private List<String> catchUp(TablePosition from) {
-        return table.watch(TableRange.all(), from)
+        return catchUp(TableRange.all(), from);
+    }
+
+    private List<String> catchUp(TableRange range, TablePosition from) {
+        return table.watch(range, from)
                 .takeWhile(change -> !(change instanceof CaughtUp))
                 .map(TableWatchTest::describe)
                 .toList()

@@ -90,6 +90,36 @@ final class GatewayWatchTest extends GatewayTest {
     }
 
     @Test
+    void sendsSnapshotForPositionOfOtherKeys() throws Exception {
+        put("1", "a1", "b1");
+        List<String> positions = new ArrayList<>();
+        try (TestWebSocketPeer peer = new TestWebSocketPeer().send(watch().put("prefix", "a"))) {
+            View view = new View(peer::next);
+            view.await(Map.of("a1", "1"));
+            positions.add(view.position);
+            // This position comes from the feed that all watches of the table share.
+            put("2", "a1");
+            view.await(Map.of("a1", "2"));
+            positions.add(view.position);
+        }
+        for (String position : positions) {
+            assertThat(resume("b", position).values).isEqualTo(Map.of("b1", "1"));
+            assertThat(resume("a", position).snapshots).isZero();
+        }
+    }
+
+    private View resume(String prefix, String position) throws Exception {
+        try (TestWebSocketPeer peer =
+                new TestWebSocketPeer().send(watch().put("prefix", prefix).put("position", position))) {
+            View view = new View(peer::next);
+            while (view.position.isEmpty()) {
+                view.apply(peer.nextJson());
+            }
+            return view;
+        }
+    }
+
+    @Test
     void sendsNewWatcherAtMostTwiceTheState() throws Exception {
         Map<String, String> state = new HashMap<>();
         String[] keys = IntStream.range(100, 300).mapToObj(i -> "wiki" + i).toArray(String[]::new);

@@ -13,6 +13,7 @@ import io.headrace.client.TableKey;
 import io.headrace.client.TableName;
 import io.headrace.client.TablePosition;
 import io.headrace.client.TableRange;
+import io.headrace.client.spi.TablePositionMask;
 import io.headrace.codecs.flow.BudgetOwner;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,7 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client
 
     private State state = State.WAITING;
     private TableRange range = TableRange.all();
+    private TablePositionMask mask = TablePositionMask.of(range);
     private @Nullable ChangeQueue reader;
     private TableFeed.@Nullable Attachment attachment;
 
@@ -93,6 +95,7 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client
                 fail(found.cause());
             } else if (state != State.CLOSED) {
                 range = found.result();
+                mask = TablePositionMask.of(range);
                 sink.onWatching();
                 restart();
             }
@@ -265,7 +268,9 @@ public final class PeerWatch implements PeerSubscription, ReaderScheduler.Client
         TableFeed.Mark mark = source.takePosition();
         if (mark != null) {
             position = mark.position();
-            batch.position = mark.text();
+            // The feed's position covers the whole table, but the peer has only its range.
+            batch.position =
+                    mask.isEmpty() ? mark.text() : mask.apply(mark.position()).toString();
         }
     }
 
