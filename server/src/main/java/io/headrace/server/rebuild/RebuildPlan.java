@@ -103,10 +103,7 @@ final class RebuildPlan implements AutoCloseable {
         }
         inventories.stream()
                 .flatMap(inventory -> inventory.combinedStreams().stream())
-                .forEach(stream -> report.addFinding(
-                        stream.toString(),
-                        "this combined stream and its sources are recovered separately; to list the events in which they differ,"
-                                + " start the server and run \"headrace scope verify " + stream.scope() + '"'));
+                .forEach(stream -> report.addCombinedStream(stream.scope(), stream.stream()));
         segments.forEach(SegmentsRebuild::finish);
         report.print(out);
     }

@@ -22,6 +22,7 @@ final class RebuildReport {
     private final Map<String, Outcome> streams = new TreeMap<>();
     private final Map<String, Outcome> tables = new TreeMap<>();
     private final Map<String, String> groups = new TreeMap<>();
+    private final List<String> combinedStreams = new ArrayList<>();
     private final Map<String, List<String>> partitionsByProblem = new LinkedHashMap<>();
     private final List<String> findings = new ArrayList<>();
 
@@ -30,7 +31,8 @@ final class RebuildReport {
         SegmentName.parse(outcome.segment())
                 .filter(name -> !isInternal(name)
                         && SegmentName.parent(outcome.segment()).isEmpty())
-                .ifPresent(name -> (outcome.isTable() ? tables : streams).merge(name.scopedStream(), outcome, RebuildReport::sum));
+                .ifPresent(name ->
+                        (outcome.isTable() ? tables : streams).merge(name.scopedStream(), outcome, RebuildReport::sum));
     }
 
     private static boolean isInternal(SegmentName name) {
@@ -52,6 +54,11 @@ final class RebuildReport {
         groups.put(group, result);
     }
 
+    void addCombinedStream(String scope, String stream) {
+        combinedStreams.add(scope + '/' + stream
+                + ": may differ from its sources; before you start the clients, run: headrace scope verify " + scope);
+    }
+
     void addPartitionProblem(String partition, String problem) {
         partitionsByProblem.computeIfAbsent(problem, key -> new ArrayList<>()).add(partition);
     }
@@ -70,7 +77,8 @@ final class RebuildReport {
                 format,
                 cells(
                         "total",
-                        streams.values().stream().reduce(new Outcome("", false, 0, 0, 0, 0, false), RebuildReport::sum)));
+                        streams.values().stream()
+                                .reduce(new Outcome("", false, 0, 0, 0, 0, false), RebuildReport::sum)));
         printSection(
                 out,
                 "Tables",
@@ -90,6 +98,7 @@ final class RebuildReport {
                         .map(problem -> abbreviate(problem.getValue()) + ": " + problem.getKey())
                         .toList());
         printSection(out, "Segments", findings.stream().sorted().toList());
+        printSection(out, "Combined streams", combinedStreams.stream().sorted().toList());
     }
 
     private static Object[] cells(String name, Outcome totals) {
@@ -108,7 +117,9 @@ final class RebuildReport {
     }
 
     private static String lastChange(Outcome totals) {
-        return totals.lastChangeMillis() == 0 ? "-" : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000).toString();
+        return totals.lastChangeMillis() == 0
+                ? "-"
+                : Instant.ofEpochSecond(totals.lastChangeMillis() / 1000).toString();
     }
 
     private static String abbreviate(List<String> names) {

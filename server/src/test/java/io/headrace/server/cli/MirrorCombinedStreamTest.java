@@ -7,8 +7,10 @@ import io.headrace.client.Administration;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.ScopeConfiguration;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.mirror.Mirror;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorListener;
@@ -19,13 +21,17 @@ import io.headrace.server.TestServer;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -152,10 +158,7 @@ final class MirrorCombinedStreamTest extends CommandTest {
         createStream("old", 1, "1");
         BlockingQueue<Mirror.Progress> passes = new LinkedBlockingQueue<>();
         try (TestServer target = TestServer.in(data.resolve("following"));
-                MirrorEndpoints endpoints = MirrorEndpoints.open(
-                        new MirrorEndpoints.Location.Server(ClientOptions.of(server.controller())),
-                        new MirrorEndpoints.Location.Server(ClientOptions.of(target.controller())),
-                        UUID.randomUUID())) {
+                MirrorEndpoints endpoints = connect(target, UUID.randomUUID())) {
             Mirror mirror = new Mirror(
                     endpoints.loop(),
                     endpoints.source(),
@@ -207,10 +210,7 @@ final class MirrorCombinedStreamTest extends CommandTest {
         List.of("ahead", "behind", "equal").forEach(stream -> write(stream, "1"));
         UUID id = UUID.randomUUID();
         try (TestServer standby = TestServer.in(data.resolve("standby"));
-                MirrorEndpoints endpoints = MirrorEndpoints.open(
-                        new MirrorEndpoints.Location.Server(ClientOptions.of(server.controller())),
-                        new MirrorEndpoints.Location.Server(ClientOptions.of(standby.controller())),
-                        id)) {
+                MirrorEndpoints endpoints = connect(standby, id)) {
             String toStandby = " --from " + archive + " --to " + standby.controller() + " --id " + id + " " + scope;
             ok(backup);
             ok("mirror" + toStandby);
@@ -256,6 +256,55 @@ final class MirrorCombinedStreamTest extends CommandTest {
 
         assertThat(ok("scope verify " + scope).err())
                 .contains("(4 events)", "deleted or lost: 1;", "has no copies of them: 1");
+    }
+
+    @Test
+    void comparesSourcesWhoseSegmentOfCombinedStreamIsNotTruncated() {
+        combine();
+        StreamName all = new StreamName(scope, "all");
+        List<String> sources = IntStream.range(0, 8).mapToObj(i -> "order-" + i).toList();
+        sources.forEach(stream -> write(stream, "1"));
+        try (HeadraceClient client = HeadraceClient.connect(server.controller());
+                TestServer standby = TestServer.in(data.resolve("truncated"))) {
+            Administration admin = client.administration();
+            Map<Long, Long> cut = new HashMap<>(admin.tail(all).blockingGet().offsets());
+            cut.put(Collections.max(cut.keySet()), 0L);
+            admin.truncate(new StreamCut(all, cut)).blockingAwait();
+            int expired = sources.size() - copies().size();
+            assertThat(expired).isBetween(1, sources.size() - 1);
+            assertThat(ok("scope verify " + scope).err()).contains("has no copies of them: " + expired);
+
+            UUID id = UUID.randomUUID();
+            String toStandby = " --from " + archive + " --to " + standby.controller() + " --id " + id + " " + scope;
+            String retained = nameInLastSegment("new-");
+            admin.createStreamOnAppend(new StreamName(scope, retained)).blockingAwait();
+            ok(backup);
+            ok("mirror" + toStandby);
+            write(retained, "1");
+            try (MirrorEndpoints endpoints = connect(standby, id)) {
+                copyNewEvents(endpoints, retained);
+            }
+
+            assertThat(ok("mirror release --source-lost" + toStandby).err())
+                    .containsPattern("offsets 0 to 30 of .*/" + retained + "/.* are missing in the combined stream")
+                    .contains("has no copies of them: " + expired)
+                    .doesNotContain("/order-");
+        }
+    }
+
+    private static String nameInLastSegment(String prefix) {
+        return Stream.iterate(0, i -> i + 1)
+                .map(i -> prefix + i)
+                .filter(name -> RoutingKeyHash.position(name) > 0.7)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static MirrorEndpoints connect(TestServer target, UUID id) {
+        return MirrorEndpoints.open(
+                new MirrorEndpoints.Location.Server(ClientOptions.of(server.controller())),
+                new MirrorEndpoints.Location.Server(ClientOptions.of(target.controller())),
+                id);
     }
 
     /** Copies a single stream, as a mirror does that loses its source in the middle of a pass. */

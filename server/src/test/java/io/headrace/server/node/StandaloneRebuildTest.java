@@ -13,12 +13,14 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.Transaction;
 import io.headrace.server.DirectoryTrees;
+import io.headrace.server.StoredText;
 import io.headrace.server.TestServer;
 import io.headrace.server.cluster.HdfsProcess;
 import io.headrace.server.partition.PartitionCounts;
 import io.headrace.server.rebuild.StorageInspector;
 import io.headrace.server.settings.ServerTiming;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -250,6 +252,55 @@ final class StandaloneRebuildTest {
             run(1, "kvt put shop/prices tea 4 --if-version " + versions.get(1), "");
         });
         assertThat(report).containsPattern("total +0 B").contains("shop/prices_kvtable: entries: 1, last update: 2");
+    }
+
+    @Test
+    void reportsWhereCombinedStreamDiffersFromSourcesAfterLosingTails() throws Exception {
+        for (List<String> sources : List.of(List.of("a", "b", "c"), List.of("a"), List.of("b", "c"))) {
+            boolean isFirst = sources.size() == 3;
+            TestServer server = start("lost", Map.of("tier2", tier2, "tier2-inline-mib", "0"));
+            try (server) {
+                if (isFirst) {
+                    run("scope create shop");
+                    run("scope update shop --combined-stream all");
+                }
+                sources.forEach(name -> run(0, "write shop/" + name, (isFirst ? "head-" : "tail-") + name));
+            }
+        }
+        deleteChunk("tail-a", false);
+        deleteChunk("tail-c", false);
+        deleteChunk("tail-b", true);
+
+        String report = apply(0, "new");
+        withServer("new", () -> {
+            assertDifferences();
+            run(0, "write shop/a", "next");
+            run(0, "write shop/b", "next");
+            run(0, "write shop/c", "next");
+            assertDifferences();
+            run("damage skip --all");
+            assertDifferences();
+        });
+        assertThat(report).containsSubsequence("Combined streams:", "shop/all", "headrace scope verify shop");
+    }
+
+    /** The last event of {@code c} is lost on both sides, which is no difference. */
+    private void assertDifferences() {
+        assertThat(run(1, "scope verify shop", "").lines().filter(line -> line.contains("#epoch")))
+                .satisfiesExactly(
+                        line -> assertThat(line).matches("shop/a/\\S+ +35 +70 +damaged in the source"),
+                        line -> assertThat(line).matches("shop/b/\\S+ +35 +70 +missing in the combined stream"));
+    }
+
+    private void deleteChunk(String text, boolean isCopy) throws IOException {
+        List<Path> chunks = new ArrayList<>();
+        for (Path file : DirectoryTrees.files(directory.resolve("storage"))) {
+            if (StoredText.isIn(file, text) && StoredText.isIn(file, "headrace.origin") == isCopy) {
+                chunks.add(file);
+            }
+        }
+        assertThat(chunks).hasSize(1);
+        Files.delete(chunks.get(0));
     }
 
     @Test

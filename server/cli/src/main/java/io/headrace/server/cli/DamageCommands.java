@@ -115,8 +115,7 @@ final class DamageCommands {
      * Fetches the corrupt or missing ranges of all partitions. Adds a message to {@code failures} for each partition
      * that does not respond.
      */
-    private static List<JsonObject> fetchAllRanges(CliHttpClient http, List<String> failures)
-            throws InterruptedException {
+    static List<JsonObject> fetchAllRanges(CliHttpClient http, List<String> failures) throws InterruptedException {
         List<JsonObject> ranges = new ArrayList<>();
         for (Object partition : http.call(ROUTES, null).getJsonArray("segments")) {
             try {

@@ -19,6 +19,7 @@ import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -183,7 +184,7 @@ final class MirrorCommands implements Callable<Integer> {
         try (HeadraceClient client = HeadraceClient.connect(target.withLoops(1))) {
             for (String scope : options.scopes) {
                 try {
-                    CombinedStreamVerifier.verify(client, scope).ifPresent(result -> {
+                    CombinedStreamVerifier.verify(client, scope, Map.of()).ifPresent(result -> {
                         result.differences().forEach(warn);
                         result.notes(scope).forEach(warn);
                     });

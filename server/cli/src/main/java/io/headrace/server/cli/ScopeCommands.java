@@ -4,12 +4,20 @@ package io.headrace.server.cli;
 import io.headrace.client.ConflictException;
 import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.admin.ScopeDescription;
+import io.headrace.server.cli.CombinedStreamVerifier.Range;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
 import io.headrace.server.cli.session.ErrorAdvisor;
 import io.headrace.server.cli.session.ServerOptions;
 import io.headrace.server.cli.text.CommandException;
+import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.OutputRow;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -116,7 +124,8 @@ final class ScopeCommands {
                     boolean all)
             throws InterruptedException {
         connection.run(CommandSubject.scope(scope), session -> {
-            CombinedStreamVerifier.Result result = CombinedStreamVerifier.verify(session.client(), scope)
+            CombinedStreamVerifier.Result result = CombinedStreamVerifier.verify(
+                            session.client(), scope, findDamage(connection, session.console()))
                     .orElseThrow(() -> CommandException.failed("scope " + scope + " has no combined stream to verify"));
             session.printer()
                     .list(
@@ -135,6 +144,28 @@ final class ScopeCommands {
                 throw CommandException.failed("the combined stream of scope " + scope + " differs from its sources");
             }
         });
+    }
+
+    /** Only warns about a failure, because listing damage needs more permissions than the comparison. */
+    private static Map<String, List<Range>> findDamage(ServerOptions connection, Console console)
+            throws InterruptedException {
+        List<String> failures = new ArrayList<>();
+        Map<String, List<Range>> damage = new HashMap<>();
+        try {
+            for (JsonObject range : DamageCommands.fetchAllRanges(connection.http(), failures)) {
+                damage.computeIfAbsent(range.getString("segment"), segment -> new ArrayList<>())
+                        .add(new Range(range.getLong("from"), range.getLong("resumeOffset")));
+            }
+        } catch (CommandException e) {
+            failures.add(String.valueOf(e.getMessage()));
+        }
+        if (!failures.isEmpty()) {
+            console.note(
+                    "headrace: warning: the comparison may miss damaged events, because headrace damage list fails: "
+                            + String.join("; ", failures));
+        }
+        damage.values().forEach(ranges -> ranges.sort(Comparator.comparingLong(Range::from)));
+        return damage;
     }
 
     @Command(name = "delete", description = "Deletes a scope.")
