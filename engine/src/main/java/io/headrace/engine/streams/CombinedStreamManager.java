@@ -160,36 +160,40 @@ final class CombinedStreamManager {
     }
 
     /** Returns the command that opens a mirrored segment to all writers, and makes it part of its scope's combination, if any. */
-    static SegmentCommand release(StreamName stream, String segment, UUID mirror, StreamsState state) {
-        Row.CombinedStreamRow row = of(stream, state);
-        return row == null
+    static SegmentCommand release(StreamData stream, String segment, UUID mirror, StreamsState state) {
+        StreamName name = stream.name();
+        Row.CombinedStreamRow row = of(name, state);
+        return row == null || isStray(stream, state)
                 ? new SegmentCommand.Release(segment, mirror)
                 : new SegmentCommand.ReleaseCombined(
-                        segment, mirror, stream.equals(row.name()) ? null : targetOf(stream, row));
+                        segment, mirror, name.equals(row.name()) ? null : targetOf(name, row));
     }
 
     /**
      * Checks that a mirrored stream can be released.
      *
-     * @throws IllegalArgumentException if its events could not be copied to the scope's combined stream
+     * @throws IllegalArgumentException if its scope still awaits a combined stream
      */
-    static void checkRelease(StreamData stream, StreamsState state) {
-        StreamName name = stream.name();
-        Row.CombinedStreamRow row = of(name, state);
-        Row.MirroredScopeRow awaited = Objects.requireNonNull(state.scope(name.scope())).mirrored;
-        if (awaited != null && awaited.combined() != null && name.isUserStream()) {
+    static void checkRelease(StreamName stream, StreamsState state) {
+        Row.MirroredScopeRow awaited = Objects.requireNonNull(state.scope(stream.scope())).mirrored;
+        if (awaited != null && awaited.combined() != null && stream.isUserStream()) {
             throw new IllegalArgumentException(
                     "its scope must be released first; use the mirror command of this version");
         }
+    }
+
+    /**
+     * Returns whether a stream's events cannot be copied to the combined stream of its scope. A mirror leaves such streams if it
+     * loses its source while it replaces the combined stream.
+     */
+    static boolean isStray(StreamData stream, StreamsState state) {
+        StreamName name = stream.name();
+        Row.CombinedStreamRow row = of(name, state);
         List<SegmentRange> segments = stream.current().segments();
-        if (row != null
+        return row != null
                 && !row.name().equals(name)
                 && (segments.size() != 1
-                        || Slots.of(SegmentNames.segment(name, segments.get(0).id()))
-                                != Slots.of(targetOf(name, row)))) {
-            throw new IllegalArgumentException("it is not a source of the combined stream " + row.name()
-                    + "; it stays readable, so save its events before you delete the scope");
-        }
+                        || Slots.of(SegmentNames.segment(name, segments.get(0).id())) != Slots.of(targetOf(name, row)));
     }
 
     /** Rejects a client command that would make a combined stream incomplete. Returns false if the command may proceed. */

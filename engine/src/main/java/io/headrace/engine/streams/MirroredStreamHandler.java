@@ -80,11 +80,7 @@ final class MirroredStreamHandler implements Workflow {
                 RecordWatermark.class,
                 (command, stream, step, replyTo, c) -> recordWatermark(stream, step, replyTo, c));
         register(Seal.class, (command, stream, step, replyTo, c) -> seal(command, stream, replyTo, c));
-        register(Release.class, (command, stream, step, replyTo, c) -> {
-            CombinedStreamManager.checkRelease(stream, c.state());
-            LineageRecorder.onReleased(stream, step.lengths(), c);
-            begin(command, new ReleaseStream(), replyTo, c);
-        });
+        register(Release.class, MirroredStreamHandler::release);
         steps.check();
     }
 
@@ -223,6 +219,22 @@ final class MirroredStreamHandler implements Workflow {
         Subject subject = new Subject.OfStream(command.stream());
         c.enqueue(subject, command, replyTo);
         c.begin(subject, work);
+    }
+
+    private static void release(
+            StreamCommand.MirrorStream command,
+            StreamData stream,
+            Release step,
+            ReplyTo<? super StreamReply> replyTo,
+            StreamsContext c) {
+        CombinedStreamManager.checkRelease(stream.name(), c.state());
+        if (!stream.isSealed() && CombinedStreamManager.isStray(stream, c.state())) {
+            // The combined stream would lack its appends.
+            seal(command, stream, replyTo, c);
+        } else {
+            LineageRecorder.onReleased(stream, step.lengths(), c);
+            begin(command, new ReleaseStream(), replyTo, c);
+        }
     }
 
     private static void seal(
@@ -373,7 +385,7 @@ final class MirroredStreamHandler implements Workflow {
         } else if (stream.work instanceof ReleaseStream) {
             for (SegmentRange segment : stream.current().segments()) {
                 calls.add(new Call.ToSegment(CombinedStreamManager.release(
-                        name, SegmentNames.segment(name, segment.id()), stream.mirror, c.state())));
+                        stream, SegmentNames.segment(name, segment.id()), stream.mirror, c.state())));
             }
             if (!name.isMark()) {
                 calls.add(WorkflowCalls.to(

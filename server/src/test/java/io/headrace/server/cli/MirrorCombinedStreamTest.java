@@ -17,6 +17,7 @@ import io.headrace.mirror.MirrorListener;
 import io.headrace.mirror.MirrorSelection;
 import io.headrace.mirror.endpoint.ByteRange;
 import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.StreamEpoch;
 import io.headrace.server.TestServer;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -298,6 +299,40 @@ final class MirrorCombinedStreamTest extends CommandTest {
                 .filter(name -> RoutingKeyHash.position(name) > 0.7)
                 .findFirst()
                 .orElseThrow();
+    }
+
+    @Test
+    void sealsSourcesOfFormerCombinedStreamAtRelease() {
+        combine();
+        write("old", "1");
+        UUID id = UUID.randomUUID();
+        try (TestServer standby = TestServer.in(data.resolve("recreated"));
+                MirrorEndpoints endpoints = connect(standby, id)) {
+            String toStandby = " --from " + archive + " --to " + standby.controller() + " --id " + id + " " + scope;
+            ok(backup);
+            ok("mirror" + toStandby);
+            deleteStream("old");
+            deleteStream("all");
+            ok("scope update " + scope + " --combined-stream all --combined-segments 3");
+            // The mirror replaces the combined stream, and loses its source before it deletes the other one.
+            StreamName all = new StreamName(scope, "all");
+            MirrorSource source = endpoints.source();
+            endpoints.awaitDone(() -> endpoints.target().delete(all));
+            StreamEpoch epoch = endpoints.await(() -> source.oldestEpoch(all));
+            endpoints.awaitDone(() -> source.configuration(all)
+                    .compose(settings -> endpoints.target().createStream(all, settings, List.of(epoch))));
+
+            assertThat(ok("mirror release --source-lost" + toStandby).err())
+                    .containsPattern("offsets 0 to 30 of .*/old/.* are missing in the combined stream");
+
+            environment.put("HEADRACE_CONTROLLER", standby.controller().getAuthority());
+            environment.put("HEADRACE_HTTP", standby.http().getAuthority());
+            assertThat(ok("read " + scope + "/old").out()).isEqualTo("1\n");
+            assertThat(run("2\n", "write", scope + "/old").err()).contains("sealed");
+            ok("stream delete " + scope + "/old");
+            write("old", "3");
+            assertThat(ok("scope verify " + scope).err()).contains("agrees with its sources (1 events)");
+        }
     }
 
     private static MirrorEndpoints connect(TestServer target, UUID id) {
