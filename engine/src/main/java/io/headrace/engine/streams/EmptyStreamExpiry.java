@@ -7,6 +7,7 @@ import io.headrace.engine.streams.Row.EmptySinceRow;
 import io.headrace.engine.streams.Work.Subject;
 import io.headrace.engine.streams.api.ScopeConfiguration;
 import io.headrace.engine.streams.api.SegmentRange;
+import io.headrace.engine.streams.api.StreamName;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +29,20 @@ final class EmptyStreamExpiry implements Workflow {
         }
     }
 
+    /** A mirror does not copy how a stream was created, but only appends create the sources of a combined stream. */
+    static void onReleased(StreamName stream, StreamsContext c) {
+        Row.CombinedStreamRow combined = CombinedStreamManager.of(stream, c.state());
+        if (combined != null && !combined.name().equals(stream) && delayMillis(stream, c) > 0) {
+            c.put(new EmptySinceRow(stream, c.now()));
+        }
+    }
+
+    private static long delayMillis(StreamName stream, StreamsContext c) {
+        return Objects.requireNonNull(c.state().scope(stream.scope()))
+                .configuration()
+                .deleteEmptyMillis();
+    }
+
     /** Requests a check for the time at which a stream may be deleted. */
     void schedule(StreamData stream, StreamsContext c) {
         long deadline = deadlineMillis(stream, c);
@@ -42,9 +57,7 @@ final class EmptyStreamExpiry implements Workflow {
         if (row == null || !stream.isOpen()) {
             return StreamData.NEVER;
         }
-        long delay = Objects.requireNonNull(c.state().scope(stream.name().scope()))
-                .configuration()
-                .deleteEmptyMillis();
+        long delay = delayMillis(stream.name(), c);
         return delay == 0 || delay > StreamData.NEVER - row.sinceMillis()
                 ? StreamData.NEVER
                 : row.sinceMillis() + delay;

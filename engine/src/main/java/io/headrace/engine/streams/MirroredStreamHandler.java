@@ -412,6 +412,7 @@ final class MirroredStreamHandler implements Workflow {
         } else if (stream.work instanceof ReleaseStream && stream.mirror != null) {
             c.remove(new MirrorRow(stream.name(), stream.mirror));
             CombinedStreamManager.onCreated(stream.name(), c);
+            EmptyStreamExpiry.onReleased(stream.name(), c);
         }
         c.end(subject);
         c.notifyWaiters(subject, Event.SKIPPED, state(stream));

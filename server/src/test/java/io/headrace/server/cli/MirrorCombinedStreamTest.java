@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.server.cli;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.Administration;
@@ -22,6 +23,7 @@ import io.headrace.server.TestServer;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -333,6 +335,27 @@ final class MirrorCombinedStreamTest extends CommandTest {
             write("old", "3");
             assertThat(ok("scope verify " + scope).err()).contains("agrees with its sources (1 events)");
         }
+    }
+
+    @Test
+    void deletesRestoredSourcesOnceTheyStayEmpty() {
+        combine();
+        ok("scope update " + scope + " --delete-empty-after 1d");
+        List.of("emptied", "kept").forEach(stream -> write(stream, "1"));
+        ok(backup);
+        ok("scope delete --recursive " + scope);
+        ok("mirror release --quiet 1ms" + restore);
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            Administration admin = client.administration();
+            StreamName emptied = new StreamName(scope, "emptied");
+            admin.truncate(admin.tail(emptied).blockingGet()).blockingAwait();
+
+            server.advanceClock(Duration.ofDays(2));
+
+            eventually(() -> !admin.streamExists(emptied).blockingGet());
+        }
+        assertThat(ok("read " + scope + "/kept").out()).isEqualTo("1\n");
+        assertThat(copies()).hasSize(2);
     }
 
     private static MirrorEndpoints connect(TestServer target, UUID id) {
