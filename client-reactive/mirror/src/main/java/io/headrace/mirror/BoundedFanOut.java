@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.mirror;
 
+import io.headrace.client.StreamName;
+import io.headrace.mirror.endpoint.MirrorSource;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Collection;
@@ -31,6 +33,12 @@ public final class BoundedFanOut<T> {
         BoundedFanOut<T> fanOut = new BoundedFanOut<>(items, call);
         fanOut.start();
         return fanOut.done.future();
+    }
+
+    /** Like {@link #forEach(Collection, Function)} for the streams of a scope, of which it holds one page at a time. */
+    public static Future<Void> forEachStream(MirrorSource side, String scope, Function<StreamName, Future<Void>> call) {
+        return side.streams(scope)
+                .forEachPage(names -> forEach(names, name -> call.apply(new StreamName(scope, name))));
     }
 
     private void start() {

@@ -6,15 +6,17 @@ import io.headrace.client.HeadraceException;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
+import io.headrace.mirror.endpoint.Lag;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.mirror.remote.MirrorLoop;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -27,6 +29,9 @@ public final class Mirror {
 
     /** The interval between lag reports. */
     private static final Duration LAG_REPORT_INTERVAL = Duration.ofSeconds(5);
+
+    /** The target keeps no more. */
+    private static final int MAX_REPORTED_LAGS = 1_000;
 
     /**
      * Reports that the target has caught up with the source as of the start of a sync pass, except for any failures.
@@ -44,7 +49,6 @@ public final class Mirror {
     private final MirrorFailureTracker failureTracker;
     private final Consumer<Progress> progress;
     private final SyncPass.AppliedMetadata applied = new SyncPass.AppliedMetadata();
-    private Map<StreamName, TargetSnapshot> previousStates = Map.of();
     private long idleSinceNanos = System.nanoTime();
     private boolean isStopped;
     private boolean isFirstPass = true;
@@ -90,8 +94,8 @@ public final class Mirror {
                 .compose(checked -> BoundedFanOut.forEach(registry.tables, TableMirror::prepare))
                 .compose(checked -> BoundedFanOut.forEach(scopes, registry.target::createScope))
                 .compose(created -> BoundedFanOut.forEach(registry.tables, TableMirror::claim))
-                .compose(created -> BoundedFanOut.forEach(scopes, scope -> registry.list(scope, registry.targetOnly)
-                        .compose(names -> registry.follow(scope, names))))
+                .compose(created -> BoundedFanOut.forEach(scopes, scope -> registry.listNew(scope, registry.targetOnly)
+                        .compose(added -> registry.follow(scope, added))))
                 .onSuccess(listed -> {
                     runPass();
                     reportLag();
@@ -101,15 +105,21 @@ public final class Mirror {
     private void reportLag() {
         if (!isStopped) {
             // Failures are ignored because the next report supersedes this one.
-            registry.target
-                    .reportLags(registry.followers.values().stream()
-                            .filter(follower -> !follower.isDeleted())
-                            .map(StreamFollower::lag)
-                            .toList())
-                    .onComplete(done -> {
-                        registry.loop.schedule(LAG_REPORT_INTERVAL, this::reportLag);
-                    });
+            registry.target.reportLags(largestLags()).onComplete(done -> {
+                registry.loop.schedule(LAG_REPORT_INTERVAL, this::reportLag);
+            });
         }
+    }
+
+    private List<Lag> largestLags() {
+        Queue<Lag> largest =
+                new PriorityQueue<>(Comparator.comparing(Lag::behind).thenComparingLong(Lag::missingBytes));
+        for (StreamFollower follower : registry.followers.values()) {
+            if (!follower.isDeleted() && largest.add(follower.lag()) && largest.size() > MAX_REPORTED_LAGS) {
+                largest.remove();
+            }
+        }
+        return List.copyOf(largest);
     }
 
     /** Stops mirroring. In-flight operations may still take effect. */
@@ -177,24 +187,17 @@ public final class Mirror {
 
     /** Adds the streams that changed since the previous pass, and restarts the idle time if anything did. */
     private void trackChanges(Set<String> changed) {
-        Map<StreamName, TargetSnapshot> currentStates = new HashMap<>();
-        for (StreamMirror mirror : registry.streams()) {
-            TargetSnapshot state = mirror.cachedState();
-            if (state != null) {
-                currentStates.put(mirror.stream(), state);
-                if (!state.equals(previousStates.get(mirror.stream()))) {
-                    changed.add(mirror.stream().toString());
-                }
-            }
-        }
-        previousStates = currentStates;
-        if (!changed.isEmpty()) {
+        List<StreamMirror> copied =
+                registry.streams().filter(StreamMirror::takeChange).toList();
+        if (!copied.isEmpty() || !changed.isEmpty()) {
             idleSinceNanos = System.nanoTime();
         }
         if (isFirstPass) {
             // Catching up does not indicate that anything is writing to the source.
             changed.clear();
             isFirstPass = false;
+        } else {
+            copied.forEach(mirror -> changed.add(mirror.stream().toString()));
         }
     }
 
@@ -228,7 +231,7 @@ public final class Mirror {
                 .andThen(ended -> stop())
                 .compose(this::finishTables)
                 .compose(done -> preflight.warnBeforeCutover(registry.followers.keySet()))
-                .compose(done -> BoundedFanOut.forEach(registry.streams(), StreamMirror::verifyTails))
+                .compose(done -> BoundedFanOut.forEach(registry.streams().toList(), StreamMirror::verifyTails))
                 .compose(same -> finishStreams())
                 .compose(same -> BoundedFanOut.forEach(
                         selection.scopes(),
@@ -265,7 +268,11 @@ public final class Mirror {
         return BoundedFanOut.forEach(
                         registry.followers.values(),
                         follower ->
-                                SyncPass.ifExists(follower.mirror().producers().capture(), producers::add))
+                                SyncPass.ifExists(follower.mirror().producers().capture(), captured -> {
+                                    if (captured.hasChanges()) {
+                                        producers.add(captured);
+                                    }
+                                }))
                 .compose(captured -> findIncompleteStreams())
                 .compose(Mirror::requireUnchanged)
                 .compose(same -> BoundedFanOut.forEach(producers, ProducerStateMirror.Snapshot::apply));
@@ -274,11 +281,11 @@ public final class Mirror {
     /** Returns the user streams that were created or written after their last copy. */
     private Future<Set<String>> findIncompleteStreams() {
         Set<String> incomplete = new TreeSet<>();
-        return BoundedFanOut.forEach(selection.scopes(), scope -> registry.source
-                        .streams(scope)
-                        .compose(names -> BoundedFanOut.forEach(names, name -> hasAllEvents(new StreamName(scope, name))
-                                .map(hasAll -> hasAll || incomplete.add(scope + '/' + name))
-                                .mapEmpty())))
+        return BoundedFanOut.forEach(
+                        selection.scopes(),
+                        scope -> BoundedFanOut.forEachStream(registry.source, scope, stream -> hasAllEvents(stream)
+                                .map(hasAll -> hasAll || incomplete.add(stream.toString()))
+                                .mapEmpty()))
                 .map(incomplete);
     }
 

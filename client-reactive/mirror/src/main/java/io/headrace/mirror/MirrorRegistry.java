@@ -13,15 +13,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Tracks the streams and tables that a mirror replicates. Confined to the event loop. */
 final class MirrorRegistry {
     /** The memory limit for in-flight stream data, and separately for table entries, in bytes. */
     private static final long MAX_BYTES_IN_FLIGHT = 96L << 20;
+
+    private static final Comparator<StreamName> BY_NAME =
+            Comparator.comparing(StreamName::scope).thenComparing(StreamName::name);
 
     final MirrorLoop loop;
     final MirrorSource source;
@@ -30,10 +36,10 @@ final class MirrorRegistry {
     final ContinuityGuard continuity;
 
     /** User streams, which are copied continuously. */
-    final Map<StreamName, StreamFollower> followers = new TreeMap<>(Comparator.comparing(StreamName::toString));
+    final Map<StreamName, StreamFollower> followers = new TreeMap<>(BY_NAME);
 
     /** Internal streams, which are copied once per sync pass. */
-    final Map<StreamName, StreamMirror> internalStreams = new TreeMap<>(Comparator.comparing(StreamName::toString));
+    final Map<StreamName, StreamMirror> internalStreams = new TreeMap<>(BY_NAME);
 
     /** The table mirror of each scope. */
     final List<TableMirror> tables = new ArrayList<>();
@@ -46,6 +52,10 @@ final class MirrorRegistry {
 
     private final Map<String, ScopeConfiguration> copiedSettings = new HashMap<>();
     private final CopyBudget budget = new CopyBudget(MAX_BYTES_IN_FLIGHT);
+    private final PollLimiter polls = new PollLimiter();
+
+    /** The number of listings that have started. */
+    private long listings;
 
     MirrorRegistry(
             MirrorLoop loop,
@@ -70,36 +80,56 @@ final class MirrorRegistry {
     private void add(StreamName stream) {
         foreign.remove(stream);
         if (Names.isInternalName(stream.name())) {
-            internalStreams.computeIfAbsent(stream, this::createMirror);
-            return;
-        }
-        StreamFollower existing = followers.get(stream);
-        if (existing == null || existing.isDeleted()) {
-            StreamFollower follower = new StreamFollower(loop, source, createMirror(stream));
+            internalStreams.put(stream, createMirror(stream));
+        } else {
+            StreamFollower follower = new StreamFollower(loop, source, polls, createMirror(stream));
             followers.put(stream, follower);
-            follower.poll();
+            follower.start();
         }
     }
 
-    /** Lists the streams in a source scope. Other copied or tracked streams are added to {@code unlisted}. */
-    Future<List<String>> list(String scope, Set<StreamName> unlisted) {
-        return source.streams(scope)
-                .compose(names -> target.contents().streams(scope).map(copied -> {
-                    Set<String> others = new HashSet<>(copied);
-                    streams().stream()
-                            .map(StreamMirror::stream)
-                            .filter(stream -> stream.scope().equals(scope))
-                            .forEach(stream -> others.add(stream.name()));
-                    names.forEach(others::remove);
-                    others.forEach(name -> unlisted.add(new StreamName(scope, name)));
-                    return names;
-                }));
+    /**
+     * Lists a source scope page by page, and returns the streams that are not being mirrored yet. Copied or tracked streams that
+     * the source lacks are added to {@code unlisted}.
+     */
+    Future<Set<StreamName>> listNew(String scope, Set<StreamName> unlisted) {
+        long listing = ++listings;
+        Set<StreamName> added = new LinkedHashSet<>();
+        return BoundedFanOut.forEachStream(source, scope, stream -> {
+                    StreamMirror mirror = find(stream);
+                    if (mirror != null) {
+                        mirror.lastListing = listing;
+                    }
+                    StreamFollower follower = followers.get(stream);
+                    if (mirror == null || (follower != null && follower.isDeleted())) {
+                        added.add(stream);
+                    }
+                    return Future.succeededFuture();
+                })
+                .compose(listed -> BoundedFanOut.forEachStream(target.contents(), scope, copy -> {
+                    if (find(copy) == null && !added.contains(copy)) {
+                        unlisted.add(copy);
+                    }
+                    return Future.succeededFuture();
+                }))
+                .map(listed -> {
+                    streams()
+                            .filter(mirror -> mirror.lastListing < listing
+                                    && mirror.stream().scope().equals(scope))
+                            .forEach(mirror -> unlisted.add(mirror.stream()));
+                    return added;
+                });
     }
 
-    /** Starts mirroring listed streams. The scope's settings are copied first, so that the target knows a combined stream among them. */
-    Future<Void> follow(String scope, List<String> names) {
+    private @Nullable StreamMirror find(StreamName stream) {
+        StreamFollower follower = followers.get(stream);
+        return follower == null ? internalStreams.get(stream) : follower.mirror();
+    }
+
+    /** Starts mirroring new streams. The scope's settings are copied first, so that the target knows a combined stream among them. */
+    Future<Void> follow(String scope, Set<StreamName> streams) {
         return copySettings(scope).map(done -> {
-            names.forEach(name -> add(new StreamName(scope, name)));
+            streams.forEach(this::add);
             return null;
         });
     }
@@ -127,8 +157,14 @@ final class MirrorRegistry {
     /** A server deletes a stream together with its mark stream, even if that is already the copy of a newer one. */
     private void restartMarkStream(StreamName stream) {
         String marks = Names.markStream(stream.name());
-        internalStreams.replaceAll((name, mirror) ->
-                name.scope().equals(stream.scope()) && name.name().equals(marks) ? createMirror(name) : mirror);
+        internalStreams.replaceAll((name, mirror) -> {
+            if (!name.scope().equals(stream.scope()) || !name.name().equals(marks)) {
+                return mirror;
+            }
+            StreamMirror restarted = createMirror(name);
+            restarted.lastListing = mirror.lastListing;
+            return restarted;
+        });
     }
 
     void remove(StreamName stream) {
@@ -145,7 +181,7 @@ final class MirrorRegistry {
      * @param deleted streams to ignore, because a stream can appear to diverge while it is being deleted
      */
     Future<Void> requireNotDiverged(Set<StreamName> deleted) {
-        List<String> differences = streams().stream()
+        List<String> differences = streams()
                 .filter(mirror -> mirror.divergence() != null && !deleted.contains(mirror.stream()))
                 .map(mirror -> mirror.stream() + ": " + mirror.divergence())
                 .toList();
@@ -155,9 +191,8 @@ final class MirrorRegistry {
     }
 
     /** Returns all stream mirrors, internal streams first. */
-    List<StreamMirror> streams() {
-        List<StreamMirror> all = new ArrayList<>(internalStreams.values());
-        followers.values().forEach(follower -> all.add(follower.mirror()));
-        return all;
+    Stream<StreamMirror> streams() {
+        return Stream.concat(
+                internalStreams.values().stream(), followers.values().stream().map(StreamFollower::mirror));
     }
 }

@@ -10,7 +10,6 @@ import io.headrace.mirror.endpoint.MirrorTarget;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /** Rejects a mirror that cannot work, and warns about what it will not copy. Changes nothing. Confined to the event loop. */
@@ -39,14 +38,13 @@ final class PreflightCheck {
     }
 
     private Future<Void> checkScope(String scope) {
-        return source.scopeId(scope).compose(exists -> source.streams(scope)).compose(names -> {
-            List<StreamName> streams = names.stream()
-                    .filter(name -> !Names.isInternalName(name))
-                    .map(name -> new StreamName(scope, name))
-                    .toList();
-            return BoundedFanOut.forEach(streams, this::checkOwnership)
-                    .compose(done -> warnAboutOpenTransactions(streams));
-        });
+        return source.scopeId(scope)
+                .compose(exists -> BoundedFanOut.forEachStream(
+                        source,
+                        scope,
+                        stream -> Names.isInternalName(stream.name())
+                                ? Future.succeededFuture()
+                                : checkOwnership(stream).compose(done -> warnAboutOpenTransactions(stream))));
     }
 
     /** A conflict suggests a wrong or released target. Other failures affect only this stream, and a pass reports them. */
@@ -61,15 +59,13 @@ final class PreflightCheck {
 
     Future<Void> warnBeforeCutover(Collection<StreamName> streams) {
         warnAboutOmittedState();
-        return warnAboutOpenTransactions(streams);
+        return BoundedFanOut.forEach(streams, this::warnAboutOpenTransactions);
     }
 
-    private Future<Void> warnAboutOpenTransactions(Collection<StreamName> streams) {
-        return BoundedFanOut.forEach(
-                streams,
-                stream -> warnIf(
-                        source.hasOpenTransactions(stream),
-                        "stream " + stream + " has open transactions, which are not copied until they are committed"));
+    private Future<Void> warnAboutOpenTransactions(StreamName stream) {
+        return warnIf(
+                source.hasOpenTransactions(stream),
+                "stream " + stream + " has open transactions, which are not copied until they are committed");
     }
 
     private Future<Void> warnAboutSchemaRegistry(MirrorSelection selection) {

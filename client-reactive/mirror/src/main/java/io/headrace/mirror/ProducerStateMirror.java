@@ -91,6 +91,11 @@ final class ProducerStateMirror {
             return markStream;
         }
 
+        /** Returns whether {@link #apply} would have an effect. */
+        boolean hasChanges() {
+            return !changed.isEmpty() || !entries.equals(copiedEntries) || !lengths.equals(openSegments);
+        }
+
         /** Reads the entries last, because a producer records its numbers there when it leaves a segment. */
         private Future<Void> capture() {
             Future<Void> started = lengths.isEmpty()

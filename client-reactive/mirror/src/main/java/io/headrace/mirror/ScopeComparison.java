@@ -9,6 +9,7 @@ import io.headrace.codecs.name.Names;
 import io.headrace.mirror.endpoint.AsyncRepeater;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.MirrorTarget;
+import io.headrace.mirror.endpoint.NamePageReader;
 import io.headrace.mirror.remote.MirrorLoop;
 import io.vertx.core.Future;
 import java.util.Iterator;
@@ -61,8 +62,9 @@ final class ScopeComparison {
 
     /** Goes from the strongest evidence to the weakest: standalone segments even survive the deletion of a scope. */
     private Future<Void> compareWith(MirrorSource copy) {
-        return copy.streams(scope)
-                .compose(names -> compareEach(names, this::compareStream))
+        NamePageReader streams = copy.streams(scope);
+        return AsyncRepeater.until(() -> streams.next().compose(names -> compareUntilDecided(names, this::compareStream)
+                        .map(done -> names.isEmpty() || isDecided())))
                 .compose(done -> copy.tables(scope))
                 .compose(tables -> compareEach(tables, this::compareTable))
                 .compose(done -> isDecided()
@@ -79,9 +81,10 @@ final class ScopeComparison {
     }
 
     private <T> Future<Void> compareEach(List<T> items, Function<T, Future<Void>> compare) {
-        if (firstLoss != null) {
-            return Future.succeededFuture();
-        }
+        return firstLoss != null ? Future.succeededFuture() : compareUntilDecided(items, compare);
+    }
+
+    private <T> Future<Void> compareUntilDecided(List<T> items, Function<T, Future<Void>> compare) {
         Iterator<T> remaining = items.iterator();
         return AsyncRepeater.until(() -> isDecided() || !remaining.hasNext()
                 ? Future.succeededFuture(true)

@@ -34,27 +34,32 @@ final class StreamFollower {
 
     private final MirrorLoop loop;
     private final MirrorSource source;
+    private final PollLimiter polls;
     private final StreamMirror mirror;
 
-    private final Backoff backoff = MirrorLoop.newBackoff();
     private final List<Waiter> waiters = new ArrayList<>();
     private Duration pollInterval = MIN_POLL_INTERVAL;
     private boolean isCaughtUp;
+    private boolean wasEverCaughtUp;
 
     /** The start time of the last poll that left the target caught up. */
     private long caughtUpNanos = System.nanoTime();
 
     private boolean isDeleted;
     private boolean isStopped;
-    private boolean isFailing;
+
+    /** Null unless the last poll has failed. */
+    private @Nullable Backoff backoff;
+
     private long failingSinceNanos;
 
     /** The failure to report to waiters until the next attempt starts, or null. */
     private @Nullable HeadraceException failure;
 
-    StreamFollower(MirrorLoop loop, MirrorSource source, StreamMirror mirror) {
+    StreamFollower(MirrorLoop loop, MirrorSource source, PollLimiter polls, StreamMirror mirror) {
         this.loop = loop;
         this.source = source;
+        this.polls = polls;
         this.mirror = mirror;
     }
 
@@ -90,37 +95,45 @@ final class StreamFollower {
     }
 
     /**
-     * Completes when the target has caught up with the source's current data, or the source stream is deleted. Fails if
+     * Completes when the target has caught up with the source as of {@code sinceNanos}, or the source stream is deleted. Fails if
      * the stream cannot be copied at present.
      */
-    Future<Void> awaitCaughtUp() {
+    Future<Void> awaitCaughtUp(long sinceNanos) {
         if (isDeleted) {
             return Future.succeededFuture();
         }
         if (failure != null) {
             return Future.failedFuture(failure);
         }
-        Waiter waiter = new Waiter(System.nanoTime(), Promise.promise());
+        if (wasEverCaughtUp && backoff == null && sinceNanos - caughtUpNanos <= 0) {
+            return Future.succeededFuture();
+        }
+        Waiter waiter = new Waiter(sinceNanos, Promise.promise());
         waiters.add(waiter);
         return waiter.done.future();
     }
 
-    void poll() {
+    /** Polls the stream when it has its turn, and from then on repeatedly. */
+    void start() {
+        polls.submit(this::poll);
+    }
+
+    private Future<?> poll() {
         if (isStopped) {
-            return;
+            return Future.succeededFuture();
         }
         failure = null;
         long startNanos = System.nanoTime();
         @Nullable TargetSnapshot before = mirror.cachedState();
-        mirror.step().onComplete(caughtUp -> onStepCompleted(startNanos, caughtUp, before), this::onStepFailed);
+        return mirror.step().onComplete(caughtUp -> onStepCompleted(startNanos, caughtUp, before), this::onStepFailed);
     }
 
     private void onStepCompleted(long startNanos, boolean caughtUp, @Nullable TargetSnapshot before) {
-        backoff.reset();
-        isFailing = false;
+        backoff = null;
         boolean isIdle = Objects.equals(mirror.cachedState(), before);
         isCaughtUp = caughtUp;
         if (caughtUp) {
+            wasEverCaughtUp = true;
             caughtUpNanos = startNanos;
             waiters.removeIf(waiter -> waiter.requestedNanos - startNanos <= 0 && waiter.done.tryComplete());
         }
@@ -130,7 +143,7 @@ final class StreamFollower {
             pollInterval = MIN_POLL_INTERVAL;
         }
         // Delay the next poll even for a busy stream, so that data is copied in larger batches.
-        loop.schedule(caughtUp || isIdle ? pollInterval : Duration.ZERO, this::poll);
+        loop.schedule(caughtUp || isIdle ? pollInterval : Duration.ZERO, this::start);
     }
 
     private static Duration min(Duration a, Duration b) {
@@ -160,8 +173,8 @@ final class StreamFollower {
         }
         isCaughtUp = false;
         long now = System.nanoTime();
-        if (!isFailing) {
-            isFailing = true;
+        if (backoff == null) {
+            backoff = MirrorLoop.newBackoff();
             failingSinceNanos = now;
         }
         boolean isTransient = MirrorFailureTracker.isTransient(cause);
@@ -171,6 +184,6 @@ final class StreamFollower {
         }
         loop.schedule(
                 isTransient ? backoff.nextWithJitter() : min(failingFor.plus(MAX_POLL_INTERVAL), MAX_RETRY_DELAY),
-                this::poll);
+                this::start);
     }
 }

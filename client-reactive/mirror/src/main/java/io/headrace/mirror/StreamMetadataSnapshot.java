@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 record StreamMetadataSnapshot(
         Map<Long, Long> head, int oldestEpoch, StreamConfiguration settings, Map<Long, Offsets> segments) {
+    /** A snapshot of every stream stays in memory, and these maps are far smaller. */
+    StreamMetadataSnapshot {
+        head = Map.copyOf(head);
+        segments = Map.copyOf(segments);
+    }
+
     /** A segment's start offset and {@linkplain MirrorSource#mark mark}. */
     record Offsets(long start, long mark) {}
 

@@ -42,6 +42,12 @@ final class StreamMirror {
     /** Runs after each attempt to delete the copy of a stream in order to replace it. */
     private final Runnable onCopyDeleted;
 
+    /** The number of the last listing in which the source had the stream. Maintained by {@link MirrorRegistry}. */
+    long lastListing;
+
+    /** The target state at the last call of {@link #takeChange}. */
+    private @Nullable TargetSnapshot reportedState;
+
     /** Whether this process has called {@link #sealSource}. */
     private boolean keepsOpen;
 
@@ -101,6 +107,13 @@ final class StreamMirror {
     @Nullable
     TargetSnapshot cachedState() {
         return cachedState;
+    }
+
+    /** Returns whether the target state is known, and differs from that at the last call. */
+    boolean takeChange() {
+        boolean isChanged = cachedState != null && !cachedState.equals(reportedState);
+        reportedState = cachedState;
+        return isChanged;
     }
 
     /** Executes the next step. Returns true if the target has then caught up with the source as of this call. */

@@ -40,7 +40,7 @@ import java.util.function.Function;
  *
  * <p>As a result, no position on the target points beyond its data or into truncated data. If a stream fails, the pass
  * continues without it, its watermarks and its reader groups, and does not truncate the streams that those groups
- * read. If any stream has diverged, the pass ends before it applies metadata. Confined to the event loop.
+ * read. If any stream has diverged, the pass ends before it applies metadata. Of a user stream, it keeps only what has changed. Confined to the event loop.
  */
 final class SyncPass {
     /** Metadata already applied to the target, used to skip redundant updates. */
@@ -78,7 +78,7 @@ final class SyncPass {
      * only if a server is unavailable or the source has diverged or lost a scope.
      */
     Future<Set<String>> run(List<String> scopes) {
-        return forEach(registry.streams().stream().map(StreamMirror::stream).toList(), this::captureMetadata)
+        return forEach(registry.streams().map(StreamMirror::stream).toList(), this::captureMetadata)
                 .compose(done -> forEach(registry.followers.keySet(), this::captureProducers))
                 .compose(done -> BoundedFanOut.forEach(
                         registry.internalStreams.values(),
@@ -112,8 +112,8 @@ final class SyncPass {
     private Future<Void> discover(String scope) {
         return registry.continuity
                 .verifyId(scope)
-                .compose(done -> registry.list(scope, targetOnly))
-                .compose(names -> registry.follow(scope, names).recover(cause -> onSettingsFailed(scope, cause)))
+                .compose(done -> registry.listNew(scope, targetOnly))
+                .compose(added -> registry.follow(scope, added).recover(cause -> onSettingsFailed(scope, cause)))
                 .recover(cause -> {
                     HeadraceException error = MirrorLoop.toError(cause);
                     if (error.isRetryable() || error instanceof ConflictException) {
@@ -144,14 +144,15 @@ final class SyncPass {
 
     /** Waits for the user streams, and excludes the internal streams that refer to failed ones. */
     private Future<Void> awaitFollowers() {
-        List<Future<Void>> caughtUp = new ArrayList<>();
+        long sinceNanos = System.nanoTime();
         // Streams that have already failed are awaited too, because only the follower can detect divergence.
-        registry.followers.forEach(
-                (stream, follower) -> caughtUp.add(follower.awaitCaughtUp().recover(cause -> {
-                    failures.add(stream.toString(), MirrorLoop.toError(cause));
-                    return Future.succeededFuture();
-                })));
-        return Future.all(caughtUp).map(all -> {
+        Future<Void> caughtUp =
+                BoundedFanOut.forEach(registry.followers.values(), follower -> follower.awaitCaughtUp(sinceNanos)
+                        .recover(cause -> {
+                            failures.add(follower.mirror().stream().toString(), MirrorLoop.toError(cause));
+                            return Future.succeededFuture();
+                        }));
+        return caughtUp.map(all -> {
             for (StreamName stream : registry.followers.keySet()) {
                 failures.requireCopied(stream.scope() + '/' + Names.markStream(stream.name()), stream.toString());
             }
@@ -193,13 +194,21 @@ final class SyncPass {
     }
 
     private Future<Void> captureMetadata(StreamName stream) {
-        return ifExists(StreamMetadataSnapshot.capture(source, stream), captured -> metadata.put(stream, captured));
+        return ifExists(StreamMetadataSnapshot.capture(source, stream), captured -> {
+            if (!captured.equals(applied.metadata.get(stream))) {
+                metadata.put(stream, captured);
+            }
+        });
     }
 
     private Future<Void> captureProducers(StreamName stream) {
         StreamMirror mirror =
                 Objects.requireNonNull(registry.followers.get(stream)).mirror();
-        return ifExists(mirror.producers().capture(), captured -> producers.put(stream, captured));
+        return ifExists(mirror.producers().capture(), captured -> {
+            if (captured.hasChanges()) {
+                producers.put(stream, captured);
+            }
+        });
     }
 
     private Future<Void> applyProducers(StreamName stream) {

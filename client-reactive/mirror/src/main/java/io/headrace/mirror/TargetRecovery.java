@@ -84,12 +84,11 @@ public final class TargetRecovery {
 
     private Future<Void> inspectScope(String scope) {
         MirrorSource copy = target.contents();
-        return copy.streams(scope)
+        return BoundedFanOut.forEachStream(copy, scope, this::inspectStream)
                 .recover(cause -> Future.failedFuture(
                         cause instanceof NotFoundException
                                 ? new NotFoundException("scope " + scope + " does not exist on the target")
                                 : cause))
-                .compose(names -> BoundedFanOut.forEach(names, name -> inspectStream(new StreamName(scope, name))))
                 .compose(done -> copy.tables(scope))
                 .compose(tables -> BoundedFanOut.forEach(tables, table -> copy.segments(table)
                         .compose(segments -> inspectTable("table " + table, segments))))

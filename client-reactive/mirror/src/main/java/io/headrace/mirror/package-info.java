@@ -25,6 +25,8 @@
  *       ({@link io.headrace.mirror.PassFailures}). An archive records the omission, and a release refuses to proceed.
  *   <li><b>Omissions are announced</b> by {@link io.headrace.mirror.PreflightCheck} before anything is copied.
  *   <li><b>Memory is limited</b> by one {@link io.headrace.mirror.CopyBudget} for all streams and one for all tables.
+ *       Names are listed page by page, and {@link io.headrace.mirror.PollLimiter} limits the streams that are copied at a time.
+ *       Each stream keeps only what is needed to recognize a change without comparing the two sides again.
  * </ul>
  *
  * <p>{@link io.headrace.mirror.endpoint.MirrorSource} and {@link io.headrace.mirror.endpoint.MirrorTarget} are the two

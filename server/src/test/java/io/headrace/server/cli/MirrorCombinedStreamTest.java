@@ -184,7 +184,7 @@ final class MirrorCombinedStreamTest extends CommandTest {
 
             int count = 0;
             while (!endpoints
-                    .await(() -> endpoints.target().contents().streams(scope))
+                    .await(() -> endpoints.target().contents().streams(scope).next())
                     .contains("all")) {
                 assertThat(passes.poll(1, TimeUnit.MINUTES)).isNotNull();
                 assertThat(++count).as("passes").isLessThan(20);

@@ -20,6 +20,7 @@ import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.endpoint.GroupDefinition;
 import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.NamePageReader;
 import io.headrace.mirror.endpoint.StreamEpoch;
 import io.headrace.mirror.endpoint.TablePageReader;
 import io.headrace.mirror.endpoint.TableSegmentState;
@@ -88,13 +89,17 @@ public final class ArchiveSource implements MirrorSource {
     }
 
     @Override
-    public Future<List<String>> streams(String scope) {
-        return contents.scopes.contains(scope)
-                ? Future.succeededFuture(contents.streams.keySet().stream()
+    public NamePageReader streams(String scope) {
+        if (!contents.scopes.contains(scope)) {
+            return () -> scopeNotFound(scope);
+        }
+        // The names are in memory anyway, so they form one page.
+        Iterator<List<String>> pages = List.of(contents.streams.keySet().stream()
                         .filter(stream -> stream.scope().equals(scope))
                         .map(StreamName::name)
                         .toList())
-                : scopeNotFound(scope);
+                .iterator();
+        return () -> Future.succeededFuture(pages.hasNext() ? pages.next() : List.of());
     }
 
     private <T> Future<T> scopeNotFound(String scope) {

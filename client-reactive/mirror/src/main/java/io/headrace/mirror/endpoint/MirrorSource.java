@@ -33,8 +33,8 @@ public interface MirrorSource {
     /** Returns a scope's settings, which are the defaults if the source has none. */
     Future<ScopeConfiguration> settings(String scope);
 
-    /** Returns the names of all streams in a scope, including internal streams. */
-    Future<List<String>> streams(String scope);
+    /** Lists the names of all streams in a scope, including internal streams. */
+    NamePageReader streams(String scope);
 
     Future<StreamConfiguration> configuration(StreamName stream);
 

@@ -22,6 +22,7 @@ final class SegmentCopier implements SegmentAppender.Handler<ConditionalRawAppen
     private final String segment;
     private final SegmentAppender<ConditionalRawAppend> appender;
     private @Nullable Promise<Void> inFlight;
+    private boolean isBusy;
     private boolean isClosed;
 
     SegmentCopier(LoopResources resources, String segment, UUID writer) {
@@ -31,16 +32,24 @@ final class SegmentCopier implements SegmentAppender.Handler<ConditionalRawAppen
 
     /** Appends a range. Only one append may be in flight, and this instance must be discarded after a failure. */
     Future<Void> append(ByteRange range, ByteRangeReader reader) {
-        return reader.readAll(range.from(), range.to()).compose(bytes -> {
-            if (isClosed) {
-                return Future.failedFuture(new UnavailableException("mirror stopped writing to segment " + segment));
-            }
-            Promise<Void> done = Promise.promise();
-            inFlight = done;
-            appender.beginAfter(range.from());
-            appender.append(new ConditionalRawAppend(range.from(), bytes, bytes.readableBytes()));
-            return done.future();
-        });
+        isBusy = true;
+        return reader.readAll(range.from(), range.to())
+                .compose(bytes -> {
+                    if (isClosed) {
+                        return Future.failedFuture(
+                                new UnavailableException("mirror stopped writing to segment " + segment));
+                    }
+                    Promise<Void> done = Promise.promise();
+                    inFlight = done;
+                    appender.beginAfter(range.from());
+                    appender.append(new ConditionalRawAppend(range.from(), bytes, bytes.readableBytes()));
+                    return done.future();
+                })
+                .andThen(ended -> isBusy = false);
+    }
+
+    boolean isBusy() {
+        return isBusy;
     }
 
     /** Stops the appender. An in-flight append fails but may still have taken effect. */

@@ -37,6 +37,7 @@ import io.headrace.codecs.wire.TableRequest.GetTableSegmentInfo;
 import io.headrace.mirror.endpoint.AsyncRepeater;
 import io.headrace.mirror.endpoint.GroupDefinition;
 import io.headrace.mirror.endpoint.MirrorSource;
+import io.headrace.mirror.endpoint.NamePageReader;
 import io.headrace.mirror.endpoint.StreamEpoch;
 import io.headrace.mirror.endpoint.TablePageReader;
 import io.headrace.mirror.endpoint.TableSegmentState;
@@ -101,9 +102,18 @@ public final class ServerSource implements MirrorSource {
     }
 
     @Override
-    public Future<List<String>> streams(String scope) {
-        return collectPages(from -> scopes.streams(scope, from), "", new ArrayList<>())
-                .map(names -> names.stream().map(StreamName::name).toList());
+    public NamePageReader streams(String scope) {
+        return new NamePageReader() {
+            private String from = "";
+
+            @Override
+            public Future<List<String>> next() {
+                return scopes.streams(scope, from).map(page -> {
+                    from = page.next();
+                    return page.items().stream().map(StreamName::name).toList();
+                });
+            }
+        };
     }
 
     private static <T> Future<List<T>> collectPages(

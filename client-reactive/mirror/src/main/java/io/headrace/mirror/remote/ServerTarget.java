@@ -33,6 +33,7 @@ import io.headrace.mirror.endpoint.StreamEpoch;
 import io.headrace.mirror.endpoint.TablePageReader;
 import io.vertx.core.Future;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +47,9 @@ public final class ServerTarget implements MirrorTarget {
     /** The value that removes an attribute. */
     private static final long ABSENT = Long.MIN_VALUE;
 
+    /** The number of streams whose copiers stay open. Each takes memory here and on the server. */
+    private static final int MAX_OPEN_STREAMS = 1_000;
+
     private final LoopResources resources;
     private final UUID mirror;
     private final MirrorSource contents;
@@ -56,8 +60,8 @@ public final class ServerTarget implements MirrorTarget {
     private final TargetTableManager tables;
     private final Map<String, UUID> origins = new HashMap<>();
 
-    /** The active copiers, keyed by stream and segment name. */
-    private final Map<StreamName, Map<String, SegmentCopier>> copiers = new HashMap<>();
+    /** The open copiers, keyed by stream and segment name. The least recently used stream is first. */
+    private final Map<StreamName, Map<String, SegmentCopier>> copiers = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
      * Creates a target.
@@ -152,6 +156,12 @@ public final class ServerTarget implements MirrorTarget {
         String segment = SegmentOperations.nameOf(stream, range.segment());
         if (range.bytes() > EventFrames.MAX_EVENT) {
             return new LargeRangeCopier(resources, segment, writerIdFor(segment), range, reader).run();
+        }
+        if (copiers.size() >= MAX_OPEN_STREAMS && !copiers.containsKey(stream)) {
+            copiers.entrySet().stream()
+                    .filter(open -> open.getValue().values().stream().noneMatch(SegmentCopier::isBusy))
+                    .findFirst()
+                    .ifPresent(idle -> disconnect(idle.getKey()));
         }
         return copiers.computeIfAbsent(stream, name -> new HashMap<>())
                 .computeIfAbsent(segment, name -> new SegmentCopier(resources, name, writerIdFor(name)))

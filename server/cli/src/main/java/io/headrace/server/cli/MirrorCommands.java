@@ -4,7 +4,6 @@ package io.headrace.server.cli;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.HeadraceException;
-import io.headrace.client.StreamName;
 import io.headrace.codecs.name.Names;
 import io.headrace.mirror.BoundedFanOut;
 import io.headrace.mirror.Mirror.Progress;
@@ -101,14 +100,14 @@ final class MirrorCommands implements Callable<Integer> {
         return BoundedFanOut.forEach(scopes, scope -> endpoints
                         .source()
                         .scopeId(scope)
-                        .compose(exists -> endpoints.source().streams(scope))
-                        .compose(names -> BoundedFanOut.forEach(
-                                names.stream().filter(Names::isUserName).toList(), name -> MirrorBacklog.of(
-                                                endpoints.source(), endpoints.target(), new StreamName(scope, name))
-                                        .map(backlog -> {
-                                            found.add(backlog);
-                                            return null;
-                                        }))))
+                        .compose(exists -> BoundedFanOut.forEachStream(
+                                endpoints.source(),
+                                scope,
+                                stream -> Names.isUserName(stream.name())
+                                        ? MirrorBacklog.of(endpoints.source(), endpoints.target(), stream)
+                                                .map(found::add)
+                                                .mapEmpty()
+                                        : Future.succeededFuture())))
                 .map(done -> {
                     found.sort(
                             (a, b) -> a.stream().toString().compareTo(b.stream().toString()));
