@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.Event;
 import io.headrace.client.EventReader;
+import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
@@ -25,8 +26,14 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.loop.ClientLoopGroup;
 import io.headrace.client.internal.read.KeySegmentFilter;
 import io.headrace.client.internal.read.StreamSubscription;
+import io.headrace.codecs.record.RecordTrailer;
+import io.headrace.codecs.wire.EventFrames;
+import io.headrace.formats.StreamCursor;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.TestServer;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -127,6 +134,42 @@ final class RecoveredPositionTest extends CommandTest {
                 .isInstanceOfSatisfying(
                         PositionConflictException.class, conflict -> writeAt(writer, conflict.actual(), "-200"));
         assertThat(read(account, ReadFrom.cut(next))).containsExactly("-200");
+    }
+
+    /** After the restore, a value that looks like a record is at the offset of a boundary that the gateway has verified. */
+    @Test
+    void forgetsEventBoundariesOfLostData() throws Exception {
+        ok("scope create " + scope);
+        ok("stream create " + account);
+        backUp();
+        EventStore<byte[]> store = client.eventStore(Serializers.bytes());
+        StreamRecord<byte[]> ann = StreamRecord.of(new byte[1]).withKey("ann");
+        long boundary = store.append(account, List.of(ann, ann))
+                .blockingGet()
+                .get(1)
+                .pointer()
+                .orElseThrow()
+                .offset();
+        assertThat(readKeyAt(boundary)).isEqualTo(200);
+        restore();
+
+        long start =
+                client.administration().tail(account).blockingGet().offsets().get(0L);
+        byte[] trailer = new RecordTrailer(false, 0, ann.keyBytes().orElseThrow(), List.of()).encode();
+        ByteBuf value = Unpooled.buffer().writeZero((int) (boundary - start - EventFrames.HEADER_BYTES));
+        EventFrames.write(value, new byte[1], trailer);
+        // The remaining bytes of the outer record also form an event.
+        value.writeLong(trailer.length);
+        store.append(account, StreamRecord.of(ByteBufUtil.getBytes(value)).withKey("bob"))
+                .blockingGet();
+
+        assertThat(readKeyAt(boundary)).isEqualTo(400);
+    }
+
+    private int readKeyAt(long offset) throws Exception {
+        StreamCut cut = new StreamCut(account, Map.of(0L, offset))
+                .withHistory(client.administration().tail(account).blockingGet().history());
+        return get(account, "key=ann&from=" + StreamCursor.of(cut)).statusCode();
     }
 
     @Test

@@ -35,7 +35,7 @@ final class EventBoundaryVerifier {
     private final Administration admin;
     private final EventReader<byte[]> reader;
     private final StreamName stream;
-    private final Map<Long, Long> startOffsets;
+    private final StreamCut position;
     private final EventBoundaryCache known;
     private final Set<Long> unverified = new HashSet<>();
 
@@ -43,7 +43,7 @@ final class EventBoundaryVerifier {
         this.admin = admin;
         this.reader = reader;
         this.stream = start.stream();
-        this.startOffsets = start.offsets();
+        this.position = start;
         this.known = known;
         start.offsets().forEach((segment, offset) -> {
             if (offset > 0) {
@@ -81,7 +81,7 @@ final class EventBoundaryVerifier {
             return Completable.complete();
         }
         long offset = pointer.offset();
-        long boundary = known.floor(stream, segment, offset);
+        long boundary = known.floor(position, segment, offset);
         return boundary == offset
                 ? Completable.complete()
                 : readFromBoundary(segment, boundary, offset, offset + pointer.length())
@@ -92,14 +92,14 @@ final class EventBoundaryVerifier {
 
     private Completable conclude(boolean isBoundary, long segment, long offset) {
         return isBoundary
-                ? Completable.fromAction(() -> known.add(stream, segment, offset))
+                ? Completable.fromAction(() -> known.add(position, segment, offset))
                 : Completable.error(new ProtocolException(INVALID_FRAME));
     }
 
     /** A read whose range ends inside an event fails, unless the event is so large that it is emitted without its value. */
     private Completable verifyStart(long segment) {
-        long offset = startOffsets.getOrDefault(segment, 0L);
-        long boundary = known.floor(stream, segment, offset);
+        long offset = position.offsets().getOrDefault(segment, 0L);
+        long boundary = known.floor(position, segment, offset);
         return boundary == offset
                 ? Completable.complete()
                 : readFromBoundary(segment, boundary, offset, offset)
