@@ -49,6 +49,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and updates the entries of one table. Methods that return a {@link Future} must be called on the event loop. */
@@ -109,6 +110,16 @@ public final class TableAccessor<K, V> {
         return requested;
     }
 
+    /** Runs a request, and repeats it if the cached layout belongs to a deleted table, because another may have its name. */
+    private <R> Future<R> withLayout(Function<TableLayout, Future<R>> request) {
+        Future<TableLayout> known = layout();
+        boolean isCached = known.succeeded();
+        return known.compose(request)
+                .recover(cause -> isCached && cause instanceof NotFoundException
+                        ? layout().compose(request)
+                        : Future.failedFuture(cause));
+    }
+
     TableName name() {
         return table;
     }
@@ -124,6 +135,7 @@ public final class TableAccessor<K, V> {
                         () -> new ArrayList<>(
                                 Collections.nCopies(requestedKeys.size(), Optional.<TableEntry<K, V>>empty())),
                         (all, found) -> found.forEach(item -> all.set(item.index(), Optional.of(item.entry()))))
+                .retry(1, NotFoundException.class::isInstance) // as in withLayout
                 .map(Collections::unmodifiableList);
     }
 
@@ -197,7 +209,7 @@ public final class TableAccessor<K, V> {
 
     /** See {@link io.headrace.client.KeyValueTable#exists}. */
     public Future<Boolean> exists(K key) {
-        return layout().compose(tableLayout -> {
+        return withLayout(tableLayout -> {
             byte[] stored = tableLayout.encodeKey(keys.serialize(key));
             String segment = partitionOf(tableLayout, stored).segment();
             TableRequest.IteratorArgs singleKeyRange = new TableRequest.IteratorArgs(
@@ -234,7 +246,7 @@ public final class TableAccessor<K, V> {
         if (puts.isEmpty()) {
             return Future.succeededFuture(List.of());
         }
-        return layout().compose(tableLayout -> {
+        return withLayout(tableLayout -> {
             List<TableRequest.TableEntry> entries = new ArrayList<>();
             UpdateBatch batch = new UpdateBatch(tableLayout);
             for (TablePut<TableKey, byte[]> put : puts) {
@@ -269,7 +281,7 @@ public final class TableAccessor<K, V> {
         if (removals.isEmpty()) {
             return Future.succeededFuture();
         }
-        return layout().compose(tableLayout -> {
+        return withLayout(tableLayout -> {
             UpdateBatch batch = new UpdateBatch(tableLayout);
             List<TableRequest.TableKey> removed = removals.stream()
                     .map(removal -> batch.add(removal.key(), removal.condition(), 0))

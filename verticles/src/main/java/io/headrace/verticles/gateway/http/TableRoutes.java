@@ -130,10 +130,6 @@ public final class TableRoutes {
     }
 
     private void fail(RoutingContext context, Throwable cause) {
-        if (cause instanceof NotFoundException && context.pathParams().containsKey("table")) {
-            // The table may be recreated with different segments.
-            open.remove(table(context));
-        }
         boolean isConditional = context.request().headers().contains("If-Match")
                 || context.request().headers().contains("If-None-Match");
         context.fail(
@@ -251,6 +247,8 @@ public final class TableRoutes {
                         context,
                         page.maxBytes(settings.partitions()),
                         page.read(openTable(context).stored(), settings)
+                                // The first attempt can use the segments of a deleted table of the same name.
+                                .retry(1, NotFoundException.class::isInstance)
                                 .timeout(PAGE_TIMEOUT_SECONDS, TimeUnit.SECONDS, timedOut),
                         json -> HttpResponses.json(context.request(), 200, json)));
     }
