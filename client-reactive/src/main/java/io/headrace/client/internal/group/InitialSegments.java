@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.client.NotFoundException;
 import io.headrace.client.Position.SegmentPosition;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.ReaderGroupConfiguration.Bounds;
@@ -14,6 +15,7 @@ import io.headrace.client.internal.group.GroupRecord.CompleteSegment;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
 import io.headrace.client.internal.group.GroupRecord.Replace;
 import io.headrace.client.internal.group.GroupRecord.Start;
+import io.headrace.client.internal.loop.FanOutLimiter;
 import io.headrace.client.spi.ReadFrontier;
 import io.headrace.codecs.name.SegmentName;
 import io.vertx.core.Future;
@@ -61,7 +63,6 @@ record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> en
                 .map(completions -> new InitialSegments(starts, ends, completions));
     }
 
-    /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
     /** Fails if a start or end cut follows lost events. The stored settings no longer have the histories of their cuts. */
     static Future<Void> checkCuts(LoopResources resources, ReaderGroupConfiguration settings) {
         return resources
@@ -72,6 +73,17 @@ record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> en
                         .toList());
     }
 
+    /** Fails with {@link NotFoundException} if a stream without a start cut is missing, as {@link #of} would. */
+    static Future<Void> checkStreams(LoopResources resources, ReaderGroupConfiguration settings) {
+        FanOutLimiter limiter = new FanOutLimiter();
+        return Future.all(settings.streams().entrySet().stream()
+                        .filter(stream -> stream.getValue().from().isEmpty())
+                        .map(stream -> limiter.submit(() -> resources.streams().head(StreamName.of(stream.getKey()))))
+                        .toList())
+                .mapEmpty();
+    }
+
+    /** Resolves the start offsets by segment ID. The result is empty if the start is past the end cut. */
     private static Future<SortedMap<Long, Long>> startOffsets(
             LoopResources resources, StreamName stream, Bounds bounds) {
         Future<SortedMap<Long, Long>> start = bounds.from().isPresent()

@@ -51,6 +51,11 @@ public final class ReaderGroupAdmin {
     /** Bounds the group's state. A replay takes about 100 bytes. */
     private static final int MAX_REPLAYS = 1_000;
 
+    /** A group's state and its waiting reads grow with every stream. */
+    private static final int MAX_STREAMS = 5_000;
+
+    private static final int MAX_SETTING_CHARS = 1_000;
+
     /** How long {@link #replay} waits for the members to finish any of the earlier replays. */
     private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(10);
 
@@ -79,14 +84,27 @@ public final class ReaderGroupAdmin {
      */
     public Future<Boolean> create(ReaderGroupConfiguration settings) {
         UUID id = UUID.randomUUID();
-        return InitialSegments.checkCuts(resources, settings)
-                // An existing group ignores the start cuts.
+        return checkNew(settings)
+                // An existing group ignores the start cuts, and outlives its streams.
                 .recover(cause -> cause instanceof LostPositionException
+                                || cause instanceof NotFoundException
+                                || cause instanceof RejectedException
                         ? calls.get(scope, group)
                                 .transform(found ->
                                         found.succeeded() ? Future.succeededFuture() : Future.failedFuture(cause))
                         : Future.failedFuture(cause))
                 .compose(valid -> createChecked(settings, id));
+    }
+
+    /** Runs before the controller stores the group, which would otherwise remain without a state. */
+    private Future<Void> checkNew(ReaderGroupConfiguration settings) {
+        if (settings.streams().size() > MAX_STREAMS) {
+            return Future.failedFuture(new RejectedException("a reader group can have at most " + MAX_STREAMS
+                    + " streams, got " + settings.streams().size()
+                    + "; to follow many streams, give their scope a combined stream and read that"));
+        }
+        return InitialSegments.checkCuts(resources, settings)
+                .compose(valid -> InitialSegments.checkStreams(resources, settings));
     }
 
     private Future<Boolean> createChecked(ReaderGroupConfiguration settings, UUID id) {
@@ -133,10 +151,16 @@ public final class ReaderGroupAdmin {
         List<String> differences = new ArrayList<>();
         fields.forEach((name, field) -> {
             if (!field.apply(stored).equals(field.apply(requested))) {
-                differences.add(name + " " + field.apply(stored) + " instead of " + field.apply(requested));
+                differences.add(name + " " + abbreviate(field.apply(stored)) + " instead of "
+                        + abbreviate(field.apply(requested)));
             }
         });
         return differences;
+    }
+
+    private static String abbreviate(Object setting) {
+        String text = setting.toString();
+        return text.length() <= MAX_SETTING_CHARS ? text : text.substring(0, MAX_SETTING_CHARS) + "...";
     }
 
     public Future<Boolean> delete() {
