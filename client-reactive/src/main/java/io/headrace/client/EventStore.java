@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client;
 
+import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Single;
 import java.util.List;
 import java.util.Objects;
@@ -82,27 +83,50 @@ public final class EventStore<T> {
     }
 
     /**
-     * Reads all retained events of a stream into memory. A missing stream has none. For a large stream, use {@link HeadraceClient#reader}.
+     * Reads all events of a stream into memory. A missing stream has none. Fails with {@link TruncatedException} if the first ones have been
+     * removed, because a replay of the rest would give a wrong state. For a large stream, use {@link HeadraceClient#reader}.
      */
     public Single<StreamContents<T>> read(StreamName stream) {
         return client.administration()
-                .tail(stream)
+                .head(stream)
+                .flatMap(head -> readAfter(requireBeginning(head)))
                 .onErrorComplete(NotFoundException.class::isInstance)
-                .flatMapSingle(end -> read(ReadFrom.earliest(), end))
                 .defaultIfEmpty(new StreamContents<>(stream, List.of(), Optional.empty()));
+    }
+
+    private static StreamCut requireBeginning(StreamCut head) {
+        head.offsets().forEach((segment, offset) -> {
+            if (offset != 0 || SegmentName.epochOf(segment) > 0) {
+                throw new TruncatedException(
+                        "the first events of stream " + head.stream()
+                                + " have been removed; use readAfter with the position of a snapshot, or with Administration.head",
+                        offset);
+            }
+        });
+        return head;
     }
 
     /**
      * Reads the events after a position into memory, for example those after a snapshot. Fails as {@link EventReader#events} does if the stream
-     * no longer has that position.
+     * no longer has that position, and with {@link IllegalArgumentException} if it is beyond the end.
      */
     public Single<StreamContents<T>> readAfter(StreamCut position) {
-        return client.administration().tail(position.stream()).flatMap(end -> read(ReadFrom.cut(position), end));
+        return client.administration().tail(position.stream()).flatMap(end -> readBetween(position, end)
+                .doOnSuccess(read -> requireWithin(position, end)));
     }
 
-    private Single<StreamContents<T>> read(ReadFrom start, StreamCut end) {
+    private static void requireWithin(StreamCut position, StreamCut end) {
+        end.offsets().forEach((segment, length) -> {
+            if (position.offsets().getOrDefault(segment, 0L) > length) {
+                throw new IllegalArgumentException("the position is beyond the end of stream " + end.stream()
+                        + "; use a position that the client has returned");
+            }
+        });
+    }
+
+    private Single<StreamContents<T>> readBetween(StreamCut start, StreamCut end) {
         return client.reader(end.stream(), serializer)
-                .from(start)
+                .from(ReadFrom.cut(start))
                 .until(end)
                 .events()
                 .toList()

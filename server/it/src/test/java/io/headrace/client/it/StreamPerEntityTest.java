@@ -11,6 +11,8 @@ import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.PositionConflictException;
+import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.ReaderGroups;
 import io.headrace.client.RecreatedException;
 import io.headrace.client.RejectedException;
 import io.headrace.client.ScopeConfiguration;
@@ -22,6 +24,10 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableKeySerializer;
+import io.headrace.client.TableName;
+import io.headrace.client.TruncatedException;
 import io.headrace.client.WriterOptions;
 import io.headrace.client.admin.ScopeDescription;
 import io.headrace.server.TestServer;
@@ -34,6 +40,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +122,45 @@ final class StreamPerEntityTest extends ClientTest {
         StreamContents<String> later = store.readAfter(first).blockingGet();
         assertThat(later.events()).map(Event::value).containsExactly("123456789".split(""));
         assertThat(later.end()).contains(admin.tail(order).blockingGet());
+        assertThatThrownBy(store.readAfter(new StreamCut(order, Map.of(0L, 9_999L)))::blockingGet)
+                .hasMessageContaining("beyond the end");
+        admin.truncate(first).blockingAwait();
+        assertThatThrownBy(store.read(order)::blockingGet).isInstanceOf(TruncatedException.class);
+    }
+
+    @Test
+    void createsNoGroupOfMissingOrTooManyStreams() {
+        StreamName[] many = IntStream.range(0, 10_000)
+                .mapToObj(i -> new StreamName(scope, "o" + i))
+                .toArray(StreamName[]::new);
+        ReaderGroups groups = client.readerGroups(scope);
+
+        assertThatThrownBy(groups.create("g", ReaderGroupConfiguration.of(order))::blockingGet)
+                .isInstanceOf(NotFoundException.class);
+        assertThatThrownBy(groups.create("g", ReaderGroupConfiguration.of(many))::blockingGet)
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("combined stream");
+
+        assertThat(groups.create("g", ReaderGroupConfiguration.of(stream("other", 1)))
+                        .blockingGet())
+                .isTrue();
+    }
+
+    @Test
+    void usesRecreatedTableThroughEarlierHandles() {
+        TableName name = new TableName(scope, "totals");
+        admin.createTable(name, TableConfiguration.of(2, 8)).blockingGet();
+        var writing = client.table(name, TableKeySerializer.text(), Serializers.utf8());
+        var reading = client.table(name, TableKeySerializer.text(), Serializers.utf8());
+        writing.put("k", "old").blockingGet();
+        reading.get("k").blockingGet();
+
+        admin.deleteTable(name)
+                .flatMap(deleted -> admin.createTable(name, TableConfiguration.of(3, 8)))
+                .blockingGet();
+
+        writing.putIfAbsent("k", "new").blockingGet();
+        assertThat(reading.get("k").blockingGet().value()).isEqualTo("new");
     }
 
     @Test
