@@ -21,7 +21,7 @@ export async function append(
   events: Publishable[],
   options: AppendOptions
 ): Promise<string> {
-  const { expected, maxMessageBytes = 1 << 20 } = options
+  const { expected, maxMessageBytes = 1 << 20 } = options ?? {}
   if (typeof expected !== 'string') {
     throw new TypeError(`expected must be 'new' or a position, got ${expected}`)
   }

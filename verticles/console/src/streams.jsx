@@ -192,6 +192,7 @@ function Scopes() {
         <Field
           label="Combined stream"
           name="combinedStream"
+          maxLength="250"
           pattern="[A-Za-z0-9.\-]+"
           title="Letters, digits, dots and hyphens"
           hint="Optional. Appends then create the scope's streams, and this one receives a copy of all their events."

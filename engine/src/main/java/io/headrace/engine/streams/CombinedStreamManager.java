@@ -207,7 +207,7 @@ final class CombinedStreamManager {
         StreamData stream = c.state().stream(name);
         String problem = null;
         if (command instanceof StreamCommand.CreateTransaction) {
-            problem = "cannot have transactions; append a batch at an expected position, which is atomic";
+            problem = "cannot have transactions; append a batch to a source at an expected position, which is atomic";
         } else if (command instanceof StreamCommand.Scale
                 || (command instanceof StreamCommand.UpdateStream update
                         && stream != null

@@ -14,6 +14,7 @@ import io.headrace.client.Header;
 import io.headrace.client.KeyRange;
 import io.headrace.client.NumberedWriter;
 import io.headrace.client.PositionConflictException;
+import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderGroupConfiguration;
 import io.headrace.client.RejectedException;
 import io.headrace.client.ScopeConfiguration;
@@ -91,6 +92,17 @@ final class CombinedStreamTest extends ClientTest {
         assertThat(stored(all)).hasSize(orders.size() * 5);
         assertThat(stored(all).stream().map(copy -> copy.pointer().segment()).distinct())
                 .hasSize(4);
+    }
+
+    @Test
+    void changesNoGroupStateForNewStream() {
+        client.readerGroups(scope).create("g", ReaderGroupConfiguration.of(all)).blockingGet();
+        ReaderGroup group = client.readerGroups(scope).group("g");
+        long revision = group.describe().blockingGet().revision();
+
+        append(order, StreamRecord.of("placed"));
+
+        assertThat(group.describe().blockingGet().revision()).isEqualTo(revision);
     }
 
     private Completable race(StreamName stream, int racer) {

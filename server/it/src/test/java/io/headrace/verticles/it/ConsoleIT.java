@@ -137,6 +137,26 @@ final class ConsoleIT {
     }
 
     @Test
+    void createsScopeWithCombinedStream() throws Exception {
+        page.navigate("#/streams");
+        page.click("Scopes");
+        page.fill("newScope", "tickets");
+        page.fill("combinedStream", "everything");
+        page.fill("combinedSegments", "2");
+        page.click("Create scope");
+        page.await("location.hash === '#/streams/tickets'");
+        page.awaitText("everything");
+
+        try (HeadraceClient client = HeadraceClient.connect(server.controller())) {
+            assertThat(client.administration()
+                            .currentSegments(StreamName.of("tickets/everything"))
+                            .blockingGet())
+                    .hasSize(2);
+            client.administration().deleteScopeRecursively("tickets").blockingGet();
+        }
+    }
+
+    @Test
     void createsWritesScalesAndDeletesStream() throws Exception {
         page.navigate("#/streams");
         page.click("Scopes");
