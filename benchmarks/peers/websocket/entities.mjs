@@ -73,7 +73,9 @@ async function startNats() {
           (await stream.publish(`${name}.e${entity}`, payload(), { expect: { lastSubjectSequence } })).seq,
         async follow(handler) {
           await manager.consumers.add(name, { durable_name: 'totals', ack_policy: AckPolicy.Explicit })
-          const messages = await (await stream.consumers.get(name, 'totals')).consume({
+          const messages = await (
+            await stream.consumers.get(name, 'totals')
+          ).consume({
             callback: message => handler().then(() => message.ack())
           })
           return () => messages.close()
@@ -141,7 +143,10 @@ async function measureOrders(system, record) {
     })
     await waitUntil(() => projected >= (first + ORDERS) * EVENTS_PER_ORDER)
   }
-  record('Creating, writing and following an order of three events: server CPU (µs)', (cpuMicros(system) - cpu) / ORDERS)
+  record(
+    'Creating, writing and following an order of three events: server CPU (µs)',
+    (cpuMicros(system) - cpu) / ORDERS
+  )
   await stop()
   await scope.close()
 }

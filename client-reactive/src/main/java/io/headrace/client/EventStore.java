@@ -12,13 +12,6 @@ import org.jspecify.annotations.Nullable;
  * Appends to and reads any number of small streams, such as one per order or account. Each operation is one call, and nothing has to be
  * closed. Create one instance per event type and reuse it, because it keeps the writers of recently used streams. Thread-safe.
  *
- * <pre>{@code
- * EventStore<String> orders = client.eventStore(Serializers.utf8());
- * orders.read(StreamName.of("shop/order-1"))
- *         .flatMap(order -> orders.appendAfter(order, List.of(StreamRecord.of("paid"))))
- *         .retry(PositionConflictException.class::isInstance);
- * }</pre>
- *
  * <p>Writes have the guarantees and errors of the corresponding {@link EventWriter} methods, except that a failure affects only the writes to
  * the same stream that are in flight. They create a missing stream if its scope has {@link ScopeConfiguration#createOnAppend}.
  */
