@@ -1,6 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.codecs.name;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
 /**
  * The 128-bit x64 variant of MurmurHash3. Both halves of the state are initialized with the seed, sign-extended to 64
  * bits.
@@ -10,6 +14,8 @@ final class Murmur3 {
     private static final long C2 = 0x4cf5ad432745937fL;
     private static final int BLOCK_BYTES = 16;
 
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
     private Murmur3() {}
 
     /** The two halves of a digest. In byte form, each half is little-endian. */
@@ -17,13 +23,18 @@ final class Murmur3 {
 
     /** Hashes the UTF-16 code units of {@code text} in little-endian byte order. */
     static Digest hash(String text, long seed) {
+        return hash(codeUnits(text), seed);
+    }
+
+    /** Returns the bytes that {@link #hash(String, long)} hashes. */
+    static byte[] codeUnits(String text) {
         byte[] units = new byte[text.length() * 2];
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             units[2 * i] = (byte) c;
             units[2 * i + 1] = (byte) (c >>> 8);
         }
-        return hash(units, seed);
+        return units;
     }
 
     static Digest hash(byte[] data, long seed) {
@@ -31,10 +42,10 @@ final class Murmur3 {
         long h2 = seed;
         int blocksEnd = data.length - data.length % BLOCK_BYTES;
         for (int i = 0; i < blocksEnd; i += BLOCK_BYTES) {
-            h1 ^= mixFirst(littleEndian(data, i, 8));
+            h1 ^= mixFirst((long) LONGS.get(data, i));
             h1 = Long.rotateLeft(h1, 27) + h2;
             h1 = h1 * 5 + 0x52dce729;
-            h2 ^= mixSecond(littleEndian(data, i + 8, 8));
+            h2 ^= mixSecond((long) LONGS.get(data, i + 8));
             h2 = Long.rotateLeft(h2, 31) + h1;
             h2 = h2 * 5 + 0x38495ab5;
         }

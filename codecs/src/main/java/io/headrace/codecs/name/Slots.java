@@ -19,6 +19,29 @@ public final class Slots {
         return (int) (Murmur3.hash(SegmentName.slotName(segment), SEED).first() & (COUNT - 1));
     }
 
+    /**
+     * Returns the lowest segment number from {@code from} that puts a segment of a stream into a slot, or a number of at least
+     * {@link Integer#MAX_VALUE} if there is none. Takes {@link #COUNT} hashes on average.
+     *
+     * @param stream the scoped name of the stream
+     */
+    public static long firstNumberIn(int slot, String stream, long from) {
+        byte[] name = {};
+        long number = from;
+        for (; number < Integer.MAX_VALUE; number++) {
+            if (number == from || number % 10 == 0) {
+                name = Murmur3.codeUnits(stream + '/' + number);
+            } else {
+                // Only the last digit has changed.
+                name[name.length - 2]++;
+            }
+            if ((Murmur3.hash(name, SEED).first() & (COUNT - 1)) == slot) {
+                break;
+            }
+        }
+        return number;
+    }
+
     /** Returns the slot for a scope and its contents. */
     public static int ofScope(String scope) {
         return (int) (Murmur3.hash(scope, SEED).first() & (COUNT - 1));

@@ -111,6 +111,19 @@ class SegmentNameTest {
     }
 
     @Test
+    void findsLowestSegmentNumberInSlot() {
+        for (long from : new long[] {0, 7, 995, 99_998, Integer.MAX_VALUE - 50}) {
+            for (int slot = 0; slot < Slots.COUNT; slot += 97) {
+                long expected = from;
+                while (expected < Integer.MAX_VALUE && Slots.of("shop/order-1/" + expected + ".#epoch.3") != slot) {
+                    expected++;
+                }
+                assertThat(Slots.firstNumberIn(slot, "shop/order-1", from)).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
     void keepsSlotAssignmentStable() {
         assertThat(Slots.of("scope/stream/0.#epoch.0")).isEqualTo(309);
         assertThat(Slots.of("_system/_requeststream/0.#epoch.0")).isEqualTo(48);

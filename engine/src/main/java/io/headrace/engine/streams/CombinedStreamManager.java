@@ -130,16 +130,10 @@ final class CombinedStreamManager {
     static long firstNumber(StreamName stream, StreamsState state) {
         long number = state.firstNumber(stream);
         Row.CombinedStreamRow row = of(stream, state);
-        if (row != null) {
-            number = Math.max(number, row.minSourceNumber());
-            int slot = Slots.of(targetOf(stream, row));
-            String prefix = stream.toString() + '/';
-            // The slot ignores the epoch.
-            while (number < Integer.MAX_VALUE && Slots.of(prefix + number) != slot) {
-                number++;
-            }
-        }
-        return number;
+        return row == null
+                ? number
+                : Slots.firstNumberIn(
+                        Slots.of(targetOf(stream, row)), stream.toString(), Math.max(number, row.minSourceNumber()));
     }
 
     private static String targetOf(StreamName source, Row.CombinedStreamRow row) {
