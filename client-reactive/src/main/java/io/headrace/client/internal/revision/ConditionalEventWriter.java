@@ -130,8 +130,9 @@ public final class ConditionalEventWriter {
 
     private Destination open(WritableStreamResolver.Layout layout, long startMillis) {
         if (layout.segments().size() > 1) {
-            throw new RejectedException("an expected position requires a stream with one segment, but " + stream
-                    + " has " + layout.segments().size());
+            throw new RejectedException(
+                    "an expected position requires a stream with one segment, but " + stream + " has "
+                            + layout.segments().size() + "; append to the entity's own stream, with one fixed segment");
         }
         long id = layout.segments().get(0).id();
         cached = new Destination(
