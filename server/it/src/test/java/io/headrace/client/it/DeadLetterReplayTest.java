@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.it;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,6 +26,7 @@ import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -132,8 +134,10 @@ final class DeadLetterReplayTest extends GroupTestBase {
         assertThatThrownBy(replay::blockingGet)
                 .isInstanceOf(ProcessingException.class)
                 .hasMessageContaining("replayed events waiting");
-        TestSubscriber<String> first = read(group, "a");
-        TestSubscriber<String> second = read(group, "b");
+        // An expired session would repeat events, and the members share a busy event loop.
+        ConsumerOptions options = ConsumerOptions.defaults().withSessionTimeout(Duration.ofSeconds(HANG_SECONDS));
+        TestSubscriber<String> first = read(group, "a", options);
+        TestSubscriber<String> second = read(group, "b", options);
         replay.ignoreElement().blockingAwait();
 
         awaitTotal(2_500, first, second);

@@ -4,6 +4,7 @@ package io.headrace.client.it;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.ConsumerOptions;
 import io.headrace.client.Delivery;
 import io.headrace.client.Event;
 import io.headrace.client.KeyRange;
@@ -68,7 +69,12 @@ abstract class GroupTestBase extends ClientTest {
     }
 
     protected static TestSubscriber<String> read(ReaderGroup group, String reader) {
+        return read(group, reader, ConsumerOptions.defaults());
+    }
+
+    protected static TestSubscriber<String> read(ReaderGroup group, String reader, ConsumerOptions options) {
         return group.reader(reader, Serializers.utf8())
+                .with(options)
                 .deliveries()
                 .doOnNext(Delivery::ack)
                 .map(Delivery::event)
