@@ -117,7 +117,8 @@ public final class HeadraceSinkBuilder<T> {
 
     /**
      * Sets a function that returns each record's timestamp in epoch milliseconds, or null for the time of writing. It
-     * runs on the task thread. A timestamp fails the job unless the stream has the format {@code records}.
+     * runs on the task thread. A timestamp fails the job unless the stream has the format {@code records}. By default, such
+     * a stream stores the timestamp of the Flink record, if there is one.
      */
     public HeadraceSinkBuilder<T> timestamp(SerializableFunction<T, @Nullable Long> millis) {
         this.timestamp = millis;

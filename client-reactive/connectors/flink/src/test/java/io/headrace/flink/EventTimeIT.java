@@ -1,26 +1,36 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.EventWriter;
+import io.headrace.client.ScopeConfiguration;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamRecord;
 import io.headrace.connector.ConnectorLogCapture;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
+import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.util.Collector;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests source watermarks. */
 final class EventTimeIT extends FlinkSourceTestBase {
@@ -70,6 +80,49 @@ final class EventTimeIT extends FlinkSourceTestBase {
             write(busy, 1);
             return JobOutputCollector.records(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"AT_LEAST_ONCE", "EXACTLY_ONCE"})
+    void copiesTimestampsOfRecords(DeliveryGuarantee guarantee) throws Exception {
+        StreamName from = new StreamName(scope, "from");
+        StreamName records = new StreamName(scope, "records");
+        StreamName values = createStream("values", 1);
+        StreamConfiguration configuration = StreamConfiguration.fixed(1).withFormat(StreamFormat.RECORDS);
+        admin.configureScope(scope, ScopeConfiguration.defaults().withCreateOnAppend(configuration))
+                .blockingAwait();
+        if (guarantee == DeliveryGuarantee.EXACTLY_ONCE) {
+            admin.createStream(records, configuration).ignoreElement().blockingAwait();
+        }
+        Instant time = Instant.ofEpochMilli(1_234);
+        client.writer(from, Serializers.utf8())
+                .write(StreamRecord.of("event").withTimestamp(time))
+                .blockingGet();
+        StreamExecutionEnvironment env = environment("");
+        env.setParallelism(1);
+        DataStream<String> events = env.fromSource(
+                source(from).boundedBy(StoppingPosition.latest()).build(),
+                WatermarkStrategy.forMonotonousTimestamps(),
+                "source");
+        for (StreamName target : List.of(records, values)) {
+            events.sinkTo(HeadraceSink.<String>builder().controller(server.controller()).stream(target.toString())
+                    .serializer(new SimpleStringSchema())
+                    .deliveryGuarantee(guarantee)
+                    .build());
+        }
+
+        start(env).getJobExecutionResult().get(HANG_SECONDS, TimeUnit.SECONDS);
+
+        assertThat(client.reader(records, Serializers.utf8())
+                        .events()
+                        .blockingFirst()
+                        .timestamp())
+                .contains(time);
+        assertThat(client.reader(values, Serializers.utf8())
+                        .events()
+                        .blockingFirst()
+                        .value())
+                .isEqualTo("event");
     }
 
     /** Marks events at or before the current watermark as late. */

@@ -35,13 +35,14 @@ public record EventEncoder<T>(
         return selected == null ? stream : selected;
     }
 
-    StreamRecord<byte[]> recordFor(T element, byte[] value) {
+    /** @param flinkMillis the timestamp to store unless the encoder extracts its own, or null */
+    StreamRecord<byte[]> recordFor(T element, byte[] value, @Nullable Long flinkMillis) {
         StreamRecord<byte[]> record = StreamRecord.of(value);
         String key = routingKey == null ? null : routingKey.apply(element);
         if (key != null) {
             record = record.withKey(key);
         }
-        Long millis = timestamp == null ? null : timestamp.apply(element);
+        Long millis = timestamp == null ? flinkMillis : timestamp.apply(element);
         if (millis != null) {
             record = record.withTimestamp(Instant.ofEpochMilli(millis));
         }

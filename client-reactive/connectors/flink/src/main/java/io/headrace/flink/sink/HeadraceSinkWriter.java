@@ -1,10 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.sink;
 
+import io.headrace.client.Administration;
+import io.headrace.client.NotFoundException;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamConfiguration;
+import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
+import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.connector.SharedClient;
+import io.reactivex.rxjava3.core.Single;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,6 +37,7 @@ public final class HeadraceSinkWriter<T>
     private final MailboxWaiter task;
     private final InFlightEventTracker inFlight;
     private final Map<String, StreamOutput> outputs = new HashMap<>();
+    private final Map<String, StreamFormat> formats = new HashMap<>();
 
     /** One cleaner per stream written transactionally, either in this attempt or before the restored checkpoint. */
     private final Map<String, OrphanTransactionCleaner> cleaners = new HashMap<>();
@@ -85,7 +92,30 @@ public final class HeadraceSinkWriter<T>
             throw new IOException("serializer returned null for stream " + encoder.stream()
                     + "; filter out elements that should not be written");
         }
-        outputs.computeIfAbsent(encoder.streamFor(element), this::open).write(encoder.recordFor(element, event));
+        String stream = encoder.streamFor(element);
+        // Like the Kafka connector, ignore a negative timestamp, which Flink uses if a source has none.
+        Long millis = encoder.timestamp() == null ? context.timestamp() : null;
+        boolean keepsTimestamp = millis != null && millis >= 0 && formatOf(stream) == StreamFormat.RECORDS;
+        outputs.computeIfAbsent(stream, this::open)
+                .write(encoder.recordFor(element, event, keepsTimestamp ? millis : null));
+    }
+
+    private StreamFormat formatOf(String scopedName) throws IOException, InterruptedException {
+        StreamFormat format = formats.get(scopedName);
+        if (format == null) {
+            StreamName stream = StreamName.of(scopedName);
+            Administration admin = client.client().administration();
+            Single<StreamFormat> lookup = admin.configuration(stream).map(StreamConfiguration::format);
+            long deadline = System.nanoTime() + options.deadline().toNanos();
+            format = task.await(
+                    lookup.onErrorResumeNext(cause -> cause instanceof NotFoundException
+                                    ? admin.createStreamOnAppend(stream).andThen(lookup)
+                                    : Single.error(cause))
+                            .retry(cause -> cause instanceof UnavailableException && System.nanoTime() - deadline < 0),
+                    "get the configuration of stream " + stream);
+            formats.put(scopedName, format);
+        }
+        return format;
     }
 
     private StreamOutput open(String scopedName) {

@@ -4,6 +4,7 @@ package io.headrace.flink.source;
 import io.headrace.client.Event;
 import io.headrace.flink.EventDeserializer;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.flink.api.connector.source.SourceOutput;
@@ -54,7 +55,14 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
             errors.inc();
             throw new IOException("the event at " + event.pointer() + " could not be deserialized: " + e, e);
         }
-        records.all.forEach(output::collect);
+        Instant timestamp = event.timestamp().orElse(null);
+        for (T record : records.all) {
+            if (timestamp == null) {
+                output.collect(record);
+            } else {
+                output.collect(record, timestamp.toEpochMilli());
+            }
+        }
         state.advancePast(event);
     }
 }

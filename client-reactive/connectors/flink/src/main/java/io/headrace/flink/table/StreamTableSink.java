@@ -97,9 +97,9 @@ final class StreamTableSink implements DynamicTableSink, SupportsWritingMetadata
                 .failOnLostTransaction(
                         options.get(TableOptions.LOST_TRANSACTION) == TableOptions.LostTransactionPolicy.FAIL);
         options.getOptional(TableOptions.LEASE).ifPresent(sink::transactionLease);
-        if (metadata.contains(EventMetadata.TIMESTAMP.key())) {
-            sink.timestamp(new TimestampColumn(width + metadata.indexOf(EventMetadata.TIMESTAMP.key())));
-        }
+        // As with the Kafka connector, a table stores only the timestamps of its metadata column.
+        int timestamp = metadata.indexOf(EventMetadata.TIMESTAMP.key());
+        sink.timestamp(new TimestampColumn(timestamp < 0 ? -1 : width + timestamp));
         if (metadata.contains(EventMetadata.HEADERS.key())) {
             sink.headers(new HeadersColumn(width + metadata.indexOf(EventMetadata.HEADERS.key())));
         }
