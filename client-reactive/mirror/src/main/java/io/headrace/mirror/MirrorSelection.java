@@ -22,10 +22,10 @@ public record MirrorSelection(List<String> scopes, List<String> tableSegments) {
         }
         for (String segment : tableSegments) {
             SegmentName name = SegmentName.parse(segment).orElse(null);
-            if (name == null || !scopes.contains(name.scope()) || Names.isTableStream(name.stream())) {
+            if (name == null || !scopes.contains(name.scope())) {
                 throw new IllegalArgumentException(
-                        "table segment must have the form SCOPE/NAME/NUMBER, be in one of the scopes " + scopes
-                                + " and belong to no key-value table, got " + segment);
+                        "table segment must have the form SCOPE/NAME/NUMBER and be in one of the scopes " + scopes
+                                + ", got " + segment);
             }
         }
     }

@@ -2,9 +2,12 @@
 package io.headrace.mirror;
 
 import io.headrace.client.ConflictException;
+import io.headrace.client.RejectedException;
 import io.headrace.client.StreamName;
+import io.headrace.client.TableName;
 import io.headrace.client.UnavailableException;
 import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.MirrorTarget;
 import io.vertx.core.Future;
@@ -27,8 +30,7 @@ final class PreflightCheck {
 
     Future<Void> run(MirrorSelection selection) {
         return BoundedFanOut.forEach(selection.scopes(), this::checkScope)
-                .compose(done -> BoundedFanOut.forEach(selection.tableSegments(), segment -> source.tableState(segment)
-                        .mapEmpty()))
+                .compose(done -> BoundedFanOut.forEach(selection.tableSegments(), this::checkTableSegment))
                 .compose(done -> warnAboutSchemaRegistry(selection))
                 .onSuccess(done -> {
                     if (!scopesWithCopies.containsAll(selection.scopes())) {
@@ -45,6 +47,21 @@ final class PreflightCheck {
                         stream -> Names.isInternalName(stream.name())
                                 ? Future.succeededFuture()
                                 : checkOwnership(stream).compose(done -> warnAboutOpenTransactions(stream))));
+    }
+
+    private Future<Void> checkTableSegment(String segment) {
+        return source.tableState(segment)
+                .compose(exists ->
+                        source.tables(SegmentName.parse(segment).orElseThrow().scope()))
+                .map(tables -> {
+                    for (TableName table : tables) {
+                        if (TableMirror.isNamedAfter(segment, table)) {
+                            throw new RejectedException("table segment " + segment + " belongs to the key-value table "
+                                    + table + ", which is copied with its scope; do not name the segment");
+                        }
+                    }
+                    return null;
+                });
     }
 
     /** A conflict suggests a wrong or released target. Other failures affect only this stream, and a pass reports them. */

@@ -6,6 +6,7 @@ import io.headrace.client.NotFoundException;
 import io.headrace.client.RejectedException;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.TableName;
+import io.headrace.codecs.name.Names;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.MirrorTarget;
@@ -33,6 +34,9 @@ final class TableMirror {
     /** The minimum interval between listings of standalone segments, which involve every partition of the source. */
     private static final Duration LISTING_INTERVAL = Duration.ofSeconds(10);
 
+    private static final String GROUP_SEGMENTS =
+            "the reader groups of Pravega's Python, Go, Node.js and Rust clients (SCOPE/GROUP_kvtable/0.#epoch.0)";
+
     /** The memory reserved for copying a segment that is at least this large. */
     static final long BYTES_PER_COPY = 6L << 20;
 
@@ -55,6 +59,12 @@ final class TableMirror {
 
     /** The standalone segments that may exist on either side. */
     private final Set<String> segments = new TreeSet<>();
+
+    /** The source's key-value tables, as they appear in segment names. No standalone segment has such a name. */
+    private final Set<String> sourceTables = new HashSet<>();
+
+    /** The same for the target's tables at the start of the pass, without those that it has deleted. */
+    private final Set<String> targetTables = new HashSet<>();
 
     /** The state of each source segment before it was last copied. */
     private final Map<String, TableSegmentState> copiedStates = new HashMap<>();
@@ -102,6 +112,9 @@ final class TableMirror {
     }
 
     private Future<Void> claimTable(TableName table) {
+        if (!segmentsNamedAfter(table).isEmpty()) {
+            return Future.succeededFuture();
+        }
         return source.configuration(table)
                 .compose(settings -> ifAbsentOrEqual(
                         target.contents().configuration(table), settings, () -> target.createTable(table, settings)))
@@ -109,6 +122,9 @@ final class TableMirror {
     }
 
     private Future<Void> claimSegment(String segment) {
+        if (!canRelease(segment)) {
+            return Future.succeededFuture();
+        }
         return source.tableState(segment)
                 .compose(state -> ifAbsentOrEqual(
                         target.contents().tableState(segment).map(TableSegmentState::keyLength),
@@ -137,6 +153,23 @@ final class TableMirror {
         return SegmentName.parse(segment).isPresent();
     }
 
+    static boolean isNamedAfter(String segment, TableName table) {
+        return segment.startsWith(table.scope() + '/' + Names.tableStream(table.name()) + '/');
+    }
+
+    private List<String> segmentsNamedAfter(TableName table) {
+        return segments.stream().filter(segment -> isNamedAfter(segment, table)).toList();
+    }
+
+    private static String streamOf(String segment) {
+        return SegmentName.parse(segment).orElseThrow().stream();
+    }
+
+    /** A release opens only the segments that the target lists. */
+    private boolean canRelease(String segment) {
+        return target.contents().listsGroupSegments() || !Names.isTableStream(streamOf(segment));
+    }
+
     private Future<Void> listSegments() {
         if (System.nanoTime() - nextListingNanos < 0) {
             return Future.succeededFuture();
@@ -144,6 +177,10 @@ final class TableMirror {
         return source.tableSegments(scope)
                 .compose(listed -> {
                     canList = listed.isPresent();
+                    if (canList && !source.listsGroupSegments()) {
+                        listener.onWarning("a source older than version 0.5.0 cannot list " + GROUP_SEGMENTS
+                                + "; if there are any, name them with --table-segment");
+                    }
                     return listed.isPresent() ? Future.succeededFuture(listed.get()) : findWithoutListing();
                 })
                 .map(names -> {
@@ -157,8 +194,8 @@ final class TableMirror {
         if (scope.equals(SchemaRegistryTables.SCOPE)) {
             return SchemaRegistryTables.find(source);
         }
-        listener.onWarning("the source cannot list table segments that belong to no key-value table; if an application"
-                + " creates any, name them with --table-segment");
+        listener.onWarning("the source cannot list table segments that belong to no key-value table, such as "
+                + GROUP_SEGMENTS + "; if there are any, name them with --table-segment");
         return Future.succeededFuture(List.of());
     }
 
@@ -200,9 +237,25 @@ final class TableMirror {
                     Set<TableName> all = new HashSet<>(copies);
                     tables.keySet().retainAll(all);
                     all.addAll(originals);
+                    sourceTables.clear();
+                    originals.forEach(table -> sourceTables.add(Names.tableStream(table.name())));
+                    targetTables.clear();
+                    copies.forEach(table -> targetTables.add(Names.tableStream(table.name())));
                     return BoundedFanOut.forEach(
-                            all, table -> failures.attempt(label(table), () -> syncTable(table, failures)));
+                            all,
+                            table -> failures.attempt(
+                                    label(table),
+                                    () -> targetTables.contains(Names.tableStream(table.name()))
+                                            ? syncTable(table, failures)
+                                            : deleteSegmentsNamedAfter(table)
+                                                    .compose(done -> syncTable(table, failures))));
                 }));
+    }
+
+    /** Makes way for a new table, which would otherwise adopt the copy of an earlier segment of the same name. */
+    private Future<Void> deleteSegmentsNamedAfter(TableName table) {
+        return BoundedFanOut.forEach(segmentsNamedAfter(table), segment -> deleteCopy(() -> deleteSegment(segment))
+                .onSuccess(done -> segments.remove(segment)));
     }
 
     /** Distinguishes a table from a stream of the same name. */
@@ -218,7 +271,8 @@ final class TableMirror {
                                 .compose(copy -> copySegments(label(table), copy, failures)),
                         cause -> deleteIfNotFound(cause, () -> {
                             forget(table);
-                            return target.deleteTable(table);
+                            return target.deleteTable(table)
+                                    .onSuccess(done -> targetTables.remove(Names.tableStream(table.name())));
                         }));
     }
 
@@ -269,6 +323,17 @@ final class TableMirror {
     }
 
     private Future<Void> syncSegment(String segment) {
+        if (sourceTables.contains(streamOf(segment))) {
+            return Future.succeededFuture();
+        }
+        if (targetTables.contains(streamOf(segment))) {
+            return Future.failedFuture(new RejectedException(
+                    "the target has a key-value table with the name of this table segment; delete that table"));
+        }
+        if (!canRelease(segment)) {
+            return Future.failedFuture(new RejectedException(
+                    "the target cannot release this table segment; upgrade all its nodes to version 0.5.0"));
+        }
         return source.tableState(segment)
                 .compose(
                         state -> state.equals(copiedStates.get(segment))
@@ -276,12 +341,14 @@ final class TableMirror {
                                 : verifyContinuity(segment, state)
                                         .compose(done -> target.createTableSegment(segment, state.keyLength()))
                                         .compose(done -> copyIfChanged(segment, segment, state, segment)),
-                        cause -> deleteIfNotFound(cause, () -> {
-                                    copiedStates.remove(segment);
-                                    checksums.remove(segment);
-                                    return target.deleteTableSegment(segment);
-                                })
+                        cause -> deleteIfNotFound(cause, () -> deleteSegment(segment))
                                 .onSuccess(done -> segments.remove(segment)));
+    }
+
+    private Future<Void> deleteSegment(String segment) {
+        copiedStates.remove(segment);
+        checksums.remove(segment);
+        return target.deleteTableSegment(segment);
     }
 
     private Future<Void> copyIfChanged(String label, String original, TableSegmentState state, String copy) {
@@ -338,9 +405,10 @@ final class TableMirror {
 
     /** Deletes the copy of a table that the source no longer has. Ignores tables that this mirror does not own. */
     private Future<Void> deleteIfNotFound(Throwable lookupFailure, Supplier<Future<Void>> delete) {
-        if (!(lookupFailure instanceof NotFoundException)) {
-            return Future.failedFuture(lookupFailure);
-        }
+        return lookupFailure instanceof NotFoundException ? deleteCopy(delete) : Future.failedFuture(lookupFailure);
+    }
+
+    private Future<Void> deleteCopy(Supplier<Future<Void>> delete) {
         return continuity.verify(scope).compose(done -> delete.get()
                 .recover(cause -> cause instanceof NotFoundException || cause instanceof ConflictException
                         ? Future.succeededFuture()

@@ -70,6 +70,11 @@ public sealed interface InternalSegmentCommand extends SegmentCommand.Internal {
     /** Flushes data to a row. It waits while the row store is backlogged. */
     record WriteInline(Consumer<Turn<SegmentCommand, SegmentReply>> task) implements InternalSegmentCommand {}
 
-    /** Continues a listing once the segments that changed up to sequence number {@code changes} have rows. */
-    record ResumeListing(SegmentCommand.ListTables command, long changes) implements InternalSegmentCommand {}
+    /**
+     * Continues a listing once the segments that changed up to sequence number {@code changes} have rows.
+     *
+     * @param isLegacy whether the command was a {@link SegmentCommand.ListTables}
+     */
+    record ResumeListing(String scope, String after, boolean isLegacy, long changes)
+            implements InternalSegmentCommand {}
 }

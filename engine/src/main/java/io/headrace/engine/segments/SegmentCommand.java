@@ -89,10 +89,14 @@ public sealed interface SegmentCommand {
     }
 
     /**
-     * Lists some of the partition's table segments that are in a scope but belong to no key-value table.
+     * Lists some of the partition's table segments in a scope, including those of key-value tables. Requires version 0.5.0.
      *
-     * @param after empty for the first step, then {@link SegmentReply.TableNames#next}
+     * @param segment any name that the partition owns; unused if the command is submitted by partition index
+     * @param after empty for the first step, then {@link SegmentReply.TableSegments#next}
      */
+    record ListTableSegments(String segment, String scope, String after) implements SegmentCommand {}
+
+    /** The {@link ListTableSegments} of version 0.4.0, which omits every name that a key-value table could have. */
     record ListTables(String scope, String after) implements SegmentCommand {
         @Override
         public String segment() {

@@ -97,6 +97,14 @@ public sealed interface SegmentReply {
     record TableNames(List<String> names, String next) implements SegmentReply {}
 
     /**
+     * One step of {@link SegmentCommand.ListTableSegments}.
+     *
+     * @param next the name after which to continue, or empty if the listing is complete
+     * @param nextId the lowest ID of a segment that is created after this step
+     */
+    record TableSegments(List<String> names, String next, long nextId) implements SegmentReply {}
+
+    /**
      * One step of an attribute listing.
      *
      * @param attributes may be empty before the end

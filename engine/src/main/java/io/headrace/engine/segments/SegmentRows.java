@@ -1,8 +1,6 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
-import io.headrace.codecs.name.Names;
-import io.headrace.codecs.name.SegmentName;
 import io.headrace.engine.log.LogException;
 import io.headrace.engine.state.ByteMap;
 import io.headrace.engine.state.ByteScan;
@@ -200,7 +198,7 @@ public final class SegmentRows {
         return new SegmentReply.TableNames(List.copyOf(candidates.keySet()), next);
     }
 
-    /** Collects the row keys of segments outside key-value tables. Returns the last name scanned, or "" at the end. */
+    /** Collects the row keys of the next segments with a prefix. Returns the last name scanned, or "" at the end. */
     private String scanNames(String prefix, String after, Map<String, byte[]> found) {
         String last = "";
         try (ByteScan scan = names.scan(key(after.isEmpty() ? prefix : after + '\0'), MAX_REMOVED_PER_SCAN)) {
@@ -209,11 +207,7 @@ public final class SegmentRows {
                 if (!last.startsWith(prefix)) {
                     return "";
                 }
-                if (SegmentName.parse(last)
-                        .filter(name -> Names.isTableStream(name.stream()))
-                        .isEmpty()) {
-                    found.put(last, scan.value());
-                }
+                found.put(last, scan.value());
             }
         } catch (ScanLimitReached end) {
             last = new String(end.key(), StandardCharsets.UTF_8);

@@ -128,7 +128,12 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         commands.put(SegmentCommand.CreateCombined.class, this::createCombined);
         commands.put(SegmentCommand.CreateTransient.class, this::createTransient);
         commands.put(SegmentCommand.CreateTable.class, tables::create);
-        commands.put(SegmentCommand.ListTables.class, tables::list);
+        commands.put(
+                SegmentCommand.ListTableSegments.class,
+                (list, replyTo, turn) -> tables.list(list.scope(), list.after(), false, replyTo, turn));
+        commands.put(
+                SegmentCommand.ListTables.class,
+                (list, replyTo, turn) -> tables.list(list.scope(), list.after(), true, replyTo, turn));
         commands.put(InternalSegmentCommand.ResumeListing.class, tables::resumeListing);
         commands.put(SegmentCommand.Merge.class, merges::merge);
         commands.put(InternalSegmentCommand.MergeEvents.class, merges::mergeEvents);

@@ -1,6 +1,8 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.segments;
 
+import io.headrace.codecs.name.Names;
+import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.Turn;
@@ -8,6 +10,7 @@ import io.headrace.engine.state.ScanLimitReached;
 import io.headrace.engine.tables.Table;
 import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableReply;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -97,11 +100,13 @@ final class TableSegmentHandler {
 
     /** Lists table segments from their rows, which the first step brings up to date. */
     void list(
-            SegmentCommand.ListTables command,
+            String scope,
+            String after,
+            boolean isLegacy,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
-        long changes = command.after().isEmpty() ? state.dirtySegments().lastSequence() : 0;
-        turn.executeLater(new InternalSegmentCommand.ResumeListing(command, changes), replyTo);
+        long changes = after.isEmpty() ? state.dirtySegments().lastSequence() : 0;
+        turn.executeLater(new InternalSegmentCommand.ResumeListing(scope, after, isLegacy, changes), replyTo);
     }
 
     void resumeListing(
@@ -109,15 +114,26 @@ final class TableSegmentHandler {
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
         if (state.dirtySegments().write(listing.changes())) {
+            SegmentReply.TableNames found = state.rows().listTables(listing.scope(), listing.after());
             // A replaced owner would omit new tables from a backup.
             turn.replyConfirmed(
                     replyTo,
-                    state.rows()
-                            .listTables(
-                                    listing.command().scope(), listing.command().after()));
+                    listing.isLegacy()
+                            ? withoutTableSuffix(found)
+                            : new SegmentReply.TableSegments(found.names(), found.next(), state.nextId()));
         } else {
             turn.executeLater(listing, replyTo);
         }
+    }
+
+    /** A node of version 0.4.0 does not remove the segments of key-value tables from a listing itself. */
+    private static SegmentReply withoutTableSuffix(SegmentReply.TableNames found) {
+        List<String> names = found.names().stream()
+                .filter(segment -> SegmentName.parse(segment)
+                        .filter(name -> Names.isTableStream(name.stream()))
+                        .isEmpty())
+                .toList();
+        return new SegmentReply.TableNames(names, found.next());
     }
 
     void delete(

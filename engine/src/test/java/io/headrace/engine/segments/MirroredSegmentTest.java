@@ -200,7 +200,7 @@ class MirroredSegmentTest {
     }
 
     @Test
-    void listsOnlyStandaloneTableSegmentsOfScope() {
+    void omitsNamesOfKeyValueTablesForPreviousVersion() {
         List<String> expected = new ArrayList<>();
         for (int i = 1_000; i < 1_400; i++) {
             expected.add("s/" + i + "/0");
@@ -215,6 +215,18 @@ class MirroredSegmentTest {
         rig.get(new SegmentCommand.DeleteTable(expected.remove(7), false));
 
         assertThat(listTables()).isEqualTo(expected);
+    }
+
+    @Test
+    void listsTableSegmentsWithAnyName() {
+        for (String name : List.of("s/g_kvtable/0.#epoch.0", "s/index/0", "s2/index/0")) {
+            rig.get(new SegmentCommand.CreateTable(name, 0, 0));
+        }
+
+        SegmentReply.TableSegments step =
+                (SegmentReply.TableSegments) rig.get(new SegmentCommand.ListTableSegments("", "s", ""));
+
+        assertThat(step.names()).containsExactly("s/g_kvtable/0.#epoch.0", "s/index/0");
     }
 
     private List<String> listTables() {

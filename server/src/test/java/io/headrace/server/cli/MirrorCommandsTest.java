@@ -432,6 +432,60 @@ final class MirrorCommandsTest extends CommandTest {
     }
 
     @Test
+    void restoresReaderGroupOfRustClient() {
+        String group = TableSegmentFixture.ofGroup(scope, "billing");
+        ok("scope create " + scope);
+        createTable(2, "value");
+        TableSegmentFixture.create(server, group);
+        ok("mirror" + mirrorArgs(primary(), backup("rust")));
+
+        ok("mirror release --quiet 1ms" + mirrorArgs(backup("rust"), secondary()));
+
+        assertThat(TableSegmentFixture.list(other, scope)).containsExactly(group);
+        assertThat(TableSegmentFixture.entries(other, group)).isOne();
+        assertThat(entries(secondary())).isEqualTo(entries(primary()));
+        assertThat(fails("mirror release --source-lost" + mirrorArgs(backup("rust"), secondary())))
+                .contains("may already have been released");
+    }
+
+    @Test
+    void acceptsNamedSegmentUnlessItsTableExists() {
+        String segment = TableSegmentFixture.ofGroup(scope, "table");
+        String command = "mirror" + mirrorArgs(primary(), backup("namesake")) + " --table-segment " + segment;
+        ok("scope create " + scope);
+        createTable(1, "value");
+        ok("mirror" + mirrorArgs(primary(), backup("namesake")));
+        assertThat(fails(command)).contains("belongs to the key-value table " + scope + "/table");
+
+        ok("kvt delete " + scope + "/table");
+        TableSegmentFixture.create(server, segment);
+        ok(command);
+
+        ok("mirror release --quiet 1ms" + mirrorArgs(backup("namesake"), secondary()));
+        assertThat(TableSegmentFixture.entries(other, segment)).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replacesCopyOfSegmentWithTableOfSameName(boolean isOnServer) {
+        String segment = TableSegmentFixture.ofGroup(scope, "table");
+        String archive = backup("replaced-" + isOnServer);
+        ok("scope create " + scope);
+        TableSegmentFixture.createDeletable(server, segment);
+        ok("mirror" + mirrorArgs(primary(), archive));
+        if (isOnServer) {
+            ok("mirror" + mirrorArgs(archive, secondary()));
+        }
+        TableSegmentFixture.delete(server, segment);
+        createTable(1, "value");
+
+        ok("mirror" + mirrorArgs(primary(), archive));
+
+        ok("mirror release --quiet 1ms" + mirrorArgs(archive, secondary()));
+        assertThat(entries(secondary())).isEqualTo(entries(primary()));
+    }
+
+    @Test
     void rejectsInvalidTableSegments() {
         ok("scope create " + scope);
         String command = "mirror" + mirrorArgs(primary(), backup("named")) + " --table-segment ";

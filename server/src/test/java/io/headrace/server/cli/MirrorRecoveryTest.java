@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
-import io.headrace.codecs.wire.TableRequest.TableEntry;
-import io.headrace.codecs.wire.TableRequest.TableKey;
 import io.headrace.mirror.Mirror;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.MirrorEndpoints.Location;
@@ -17,14 +15,12 @@ import io.headrace.mirror.MirrorSelection;
 import io.headrace.mirror.endpoint.MirrorTarget;
 import io.headrace.server.TestServer;
 import io.headrace.testkit.net.FaultProxy;
-import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -180,9 +176,9 @@ final class MirrorRecoveryTest extends CommandTest {
     void restoresTableSegmentAfterDiscardingIt() {
         String segment = scope + "/index/0";
         ok("scope create " + scope);
-        createTableSegment(segment);
+        TableSegmentFixture.create(server, segment);
         ok(backup);
-        createTableSegment(scope + "/newer/0");
+        TableSegmentFixture.create(server, scope + "/newer/0");
         deleteScope();
         assertThat(fails(restore)).contains("headrace mirror discard", "--table-segment " + segment);
 
@@ -286,20 +282,6 @@ final class MirrorRecoveryTest extends CommandTest {
         ok("scope create --if-absent " + scope);
         ok("kvt create " + scope + "/table --key-bytes 2");
         ok("kvt put " + scope + "/table aa " + value);
-    }
-
-    /** Uses a mirror target, because the client has no API for table segments. */
-    private static void createTableSegment(String segment) {
-        TableEntry entry = new TableEntry(new TableKey(Unpooled.copyInt(1), 0), Unpooled.copyInt(2));
-        Iterator<List<TableEntry>> pages = List.of(List.of(entry)).iterator();
-        try (MirrorEndpoints endpoints = connect(server, UUID.randomUUID())) {
-            MirrorTarget target = endpoints.target();
-            endpoints.awaitDone(() -> target.createTableSegment(segment, 0)
-                    .compose(created -> target.copy(
-                            segment, () -> Future.succeededFuture(pages.hasNext() ? pages.next() : List.of())))
-                    .compose(copied -> target.releaseTableSegment(segment))
-                    .mapEmpty());
-        }
     }
 
     private static MirrorEndpoints connect(TestServer source, UUID id) {

@@ -260,7 +260,7 @@ public final class ControlVerticle extends VerticleBase {
                 TableSegmentsRequest.getDefaultInstance(),
                 TableSegmentsResponse.getDefaultInstance(),
                 (request, caller, responder) ->
-                        new TableSegmentListing(context, segments, request, caller, responder).advance()));
+                        new TableSegmentListing(context, target, segments, request, caller, responder).start()));
         procedures.add(new Procedure<>(
                 "listProblems",
                 ProblemsRequest.getDefaultInstance(),

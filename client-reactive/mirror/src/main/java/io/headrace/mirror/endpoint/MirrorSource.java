@@ -96,6 +96,14 @@ public interface MirrorSource {
      */
     Future<Optional<List<String>>> tableSegments(String scope);
 
+    /**
+     * Returns false if the last {@link #tableSegments} could not include segments that are named like those of a key-value
+     * table, in which Pravega's Rust-based clients keep their reader groups.
+     */
+    default boolean listsGroupSegments() {
+        return true;
+    }
+
     /** Returns the state of a table segment, which may belong to a key-value table. */
     Future<TableSegmentState> tableState(String segment);
 

@@ -74,6 +74,8 @@ public final class ServerSource implements MirrorSource {
     /** Whether the server has identified itself as Headrace, which limits the size of a page of entries. */
     private boolean limitsPageSize;
 
+    private boolean listsGroupSegments = true;
+
     public ServerSource(LoopResources resources) {
         this.resources = resources;
         this.scopes = new ScopeCalls(resources.controller());
@@ -285,9 +287,17 @@ public final class ServerSource implements MirrorSource {
 
     @Override
     public Future<Optional<List<String>>> tableSegments(String scope) {
-        return tables.listStandaloneSegments(scope)
-                .andThen(listed ->
-                        limitsPageSize |= listed.succeeded() && listed.result().isPresent());
+        return tables.listStandaloneSegments(scope).map(listed -> {
+            limitsPageSize |= listed.isPresent();
+            listsGroupSegments =
+                    listed.filter(TableCalls.StandaloneSegments::isUpgraded).isPresent();
+            return listed.map(TableCalls.StandaloneSegments::names);
+        });
+    }
+
+    @Override
+    public boolean listsGroupSegments() {
+        return listsGroupSegments;
     }
 
     @Override

@@ -124,8 +124,15 @@ public final class TableCalls {
                 .build();
     }
 
+    /**
+     * The table segments of a scope that belong to no key-value table.
+     *
+     * @param isUpgraded false if the server omits every name that a key-value table could have, as version 0.4.0 does
+     */
+    public record StandaloneSegments(List<String> names, boolean isUpgraded) {}
+
     /** Lists a scope's table segments that belong to no key-value table. Returns empty if the server cannot. */
-    public Future<Optional<List<String>>> listStandaloneSegments(String scope) {
+    public Future<Optional<StandaloneSegments>> listStandaloneSegments(String scope) {
         return listStandaloneSegments(scope, new ArrayList<>())
                 .map(Optional::of)
                 .recover(cause -> GrpcStatusMapper.isUnimplemented(cause)
@@ -133,7 +140,7 @@ public final class TableCalls {
                         : Future.failedFuture(cause));
     }
 
-    private Future<List<String>> listStandaloneSegments(String scope, List<String> found) {
+    private Future<StandaloneSegments> listStandaloneSegments(String scope, List<String> found) {
         TableSegmentsRequest request = TableSegmentsRequest.newBuilder()
                 .setScope(scope)
                 .setAfter(found.isEmpty() ? "" : found.get(found.size() - 1))
@@ -142,7 +149,9 @@ public final class TableCalls {
                 .call("listTableSegments", request, TableSegmentsResponse.getDefaultInstance())
                 .compose(page -> {
                     found.addAll(page.getSegmentsList());
-                    return page.getHasMore() ? listStandaloneSegments(scope, found) : Future.succeededFuture(found);
+                    return page.getHasMore()
+                            ? listStandaloneSegments(scope, found)
+                            : Future.succeededFuture(new StandaloneSegments(found, page.getIsUpgraded()));
                 });
     }
 }
