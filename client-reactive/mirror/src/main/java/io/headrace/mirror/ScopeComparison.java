@@ -60,7 +60,7 @@ final class ScopeComparison {
                         : Future.failedFuture(refusal()));
     }
 
-    /** Goes from the strongest evidence to the weakest: standalone segments even survive the deletion of a scope. */
+    /** Goes from the strongest evidence to the weakest: standalone segments can survive the deletion of a scope. */
     private Future<Void> compareWith(MirrorSource copy) {
         NamePageReader streams = copy.streams(scope);
         return AsyncRepeater.until(() -> streams.next().compose(names -> compareUntilDecided(names, this::compareStream)

@@ -36,21 +36,6 @@ public final class TargetRecovery {
         return new TargetRecovery(target).release(scopes);
     }
 
-    /**
-     * Deletes table segments from the target so that they can be copied again. Deletes nothing unless all of them can be
-     * read in full from the source.
-     */
-    public static Future<Void> discard(MirrorSource source, MirrorTarget target, MirrorSelection selection) {
-        CopyBudget budget = new CopyBudget(TableMirror.BYTES_PER_COPY);
-        return BoundedFanOut.forEach(
-                        selection.tableSegments(),
-                        segment -> budget.run(TableMirror.BYTES_PER_COPY, () -> source.tableState(segment)
-                                .compose(state ->
-                                        source.entries(segment, state).forEachPage(page -> Future.succeededFuture()))))
-                .compose(readable -> BoundedFanOut.forEach(selection.scopes(), target::createScope))
-                .compose(created -> BoundedFanOut.forEach(selection.tableSegments(), target::discardTableSegment));
-    }
-
     private Future<List<String>> release(Collection<String> scopes) {
         List<String> tables = new ArrayList<>();
         return BoundedFanOut.forEach(scopes, this::inspectScope)

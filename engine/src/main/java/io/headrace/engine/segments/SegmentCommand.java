@@ -268,6 +268,14 @@ public sealed interface SegmentCommand {
     /** Deletes a table segment. Rejected if the segment is not a table. */
     record DeleteTable(String segment, boolean mustBeEmpty) implements SegmentCommand {}
 
+    /**
+     * Deletes a segment that {@link ListTableSegments} returned, even if it belongs to a mirror. A delayed call has no effect
+     * on a segment that a client has since created under the same name.
+     *
+     * @param nextId {@link SegmentReply.TableSegments#nextId} of the listing
+     */
+    record DeleteListed(String segment, long nextId) implements SegmentCommand {}
+
     /** Executes a command on the entries of a table segment. The reply is {@link SegmentReply.TableResult}. */
     @WireName("OnTable")
     record TableOperation(String segment, TableCommand command) implements SegmentCommand {}

@@ -187,6 +187,12 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             delete(segment, turn);
             turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
         });
+        register(SegmentCommand.DeleteListed.class, Kind.ANY, (segment, delete, replyTo, turn) -> {
+            if (segment.id < delete.nextId()) {
+                delete(segment, turn);
+            }
+            turn.reply(replyTo, SegmentReply.Ok.INSTANCE);
+        });
 
         commands.put(SegmentCommand.Disconnected.class, (disconnected, replyTo, turn) -> {
             disconnect(disconnected.connection(), turn);

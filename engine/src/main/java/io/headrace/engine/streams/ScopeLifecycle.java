@@ -68,6 +68,15 @@ final class ScopeLifecycle implements Workflow {
     /** Keyed by scope. Not persisted. */
     private final Map<String, StreamRemoval> removals = new HashMap<>();
 
+    private final Map<String, TableSegmentRemoval> segmentRemovals = new HashMap<>();
+
+    private List<String> segmentsPartitions = List.of("");
+
+    /** See {@link StreamsMachine#setSegmentsPartitions}. */
+    void setSegmentsPartitions(List<String> routingNames) {
+        segmentsPartitions = List.copyOf(routingNames);
+    }
+
     /** Creates the system scope if it belongs to this partition and is missing. */
     void createSystemScope(StreamsOptions options, StreamsContext c) {
         if (options.ownsScope(Names.SYSTEM_SCOPE) && c.state().scope(Names.SYSTEM_SCOPE) == null) {
@@ -240,7 +249,7 @@ final class ScopeLifecycle implements Workflow {
         return new NamePage(ListStatus.SUCCESS, page, page.isEmpty() ? token : page.get(page.size() - 1));
     }
 
-    /** Returns the calls that delete the next set of resources, in this order: reader groups, streams, tables. */
+    /** Returns the calls that delete the next set of resources, in this order: reader groups, streams, tables, other table segments. */
     @Override
     public List<Call> calls(Subject subject, StreamsContext c) {
         List<Call> calls = new ArrayList<>();
@@ -249,6 +258,13 @@ final class ScopeLifecycle implements Workflow {
             return calls;
         }
         String name = scope.row.scope();
+        if (scope.isEmpty()) {
+            // Older nodes lack the commands.
+            return segmentRemovals
+                    .computeIfAbsent(
+                            name, key -> new TableSegmentRemoval(name, c.isUpgraded() ? segmentsPartitions : List.of()))
+                    .nextStep();
+        }
         scope.groups.values().stream()
                 .limit(REMOVALS_PER_STEP)
                 .forEach(g -> calls.add(WorkflowCalls.to(new StreamCommand.DeleteReaderGroup(
@@ -268,8 +284,13 @@ final class ScopeLifecycle implements Workflow {
     public void onStepCompleted(Subject subject, CallResults results, StreamsContext c) {
         String name = ((Subject.OfScope) subject).scope();
         ScopeData scope = c.state().scope(name);
-        if (scope == null || scope.isEmpty()) {
+        TableSegmentRemoval segments = segmentRemovals.get(name);
+        if (segments != null) {
+            segments.onStepCompleted(results);
+        }
+        if (scope == null || (scope.isEmpty() && segments != null && segments.isDone())) {
             removals.remove(name);
+            segmentRemovals.remove(name);
             c.end(subject);
             if (scope != null) {
                 c.remove(scope.row);

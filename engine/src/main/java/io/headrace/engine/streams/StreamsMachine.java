@@ -185,6 +185,15 @@ public final class StreamsMachine implements StateMachine<StreamCommand, StreamR
         isUpgraded = condition;
     }
 
+    /**
+     * Lets a scope's deletion reach every {@code segments} partition. The default suits a single partition.
+     *
+     * @param routingNames for each partition, a segment name that it owns, which need not exist
+     */
+    public void setSegmentsPartitions(List<String> routingNames) {
+        scopes.setSegmentsPartitions(routingNames);
+    }
+
     /** Returns a view of the segments that this state refers to, for offline repair. */
     public SegmentInventory inventory(SegmentInventory.RowReader reader) {
         return new SegmentInventory(state, reader, this::trim);

@@ -35,6 +35,7 @@ final class TerminalReplies {
             entry(SegmentCommand.CreateMirrored.class, CREATED),
             entry(SegmentCommand.CreateCombined.class, CREATED),
             entry(SegmentCommand.CreateTable.class, CREATED),
+            entry(SegmentCommand.ListTableSegments.class, Set.of(SegmentReply.TableSegments.class)),
             entry(SegmentCommand.MergeBatch.class, Set.of(SegmentReply.Merged.class)),
             entry(SegmentCommand.SealAtLength.class, orNoSuchSegment(SegmentReply.Info.class)),
             entry(SegmentCommand.GetInfo.class, orNoSuchSegment(SegmentReply.Info.class)),

@@ -229,6 +229,22 @@ class MirroredSegmentTest {
         assertThat(step.names()).containsExactly("s/g_kvtable/0.#epoch.0", "s/index/0");
     }
 
+    @Test
+    void delayedDeletionOfListedSegmentKeepsItsSuccessor() {
+        rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0));
+        claim(MIRROR);
+        SegmentReply.TableSegments step =
+                (SegmentReply.TableSegments) rig.get(new SegmentCommand.ListTableSegments("", "s", ""));
+        SegmentCommand delete = new SegmentCommand.DeleteListed(TABLE, step.nextId());
+        rig.get(delete);
+        rig.handOver();
+        assertThat(rig.get(new SegmentCommand.CreateTable(TABLE, 0, 0))).isEqualTo(SegmentReply.Ok.INSTANCE);
+
+        rig.get(delete);
+
+        assertThat(rig.get(new SegmentCommand.GetInfo(TABLE))).isInstanceOf(SegmentReply.Info.class);
+    }
+
     private List<String> listTables() {
         List<String> names = new ArrayList<>();
         String next = "";

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,11 @@ final class InMemorySegmentStore {
     /** Protects mirrored segments, which can reuse names, from stale calls. Workflows must tolerate all others. */
     private final CallOrder calls = new CallOrder();
 
+    private long nextTableId = 1;
+
+    /** Maps a name to its partition, which lists only its own table segments. */
+    ToIntFunction<String> partitionOf = name -> 0;
+
     static final class Segment {
         final List<String> events = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
@@ -51,6 +57,10 @@ final class InMemorySegmentStore {
         int scaleType;
         int targetRate;
         int keyLength;
+
+        /** Positive for a table segment, and increasing in creation order. */
+        long tableId;
+
         long startOffset;
         long lastModifiedMillis;
         boolean sealed;
@@ -152,13 +162,27 @@ final class InMemorySegmentStore {
             }
             Segment table = new Segment(0, 0, create.rolloverBytes());
             table.keyLength = create.keyLength();
+            table.tableId = nextTableId++;
             segments.put(name, table);
             everCreated.add(name);
             return SegmentReply.Ok.INSTANCE;
         }
+        if (command instanceof SegmentCommand.ListTableSegments list) {
+            List<String> page = segments.tailMap(list.after(), false).keySet().stream()
+                    .filter(key -> key.startsWith(list.scope() + '/') && get(key).tableId > 0)
+                    .filter(key -> partitionOf.applyAsInt(key) == partitionOf.applyAsInt(name))
+                    .limit(2)
+                    .toList();
+            return new SegmentReply.TableSegments(page, page.size() < 2 ? "" : page.get(1), nextTableId);
+        }
         Segment segment = segments.get(name);
         if (segment == null) {
             return new SegmentReply.NoSuchSegment(name);
+        }
+        if (command instanceof SegmentCommand.DeleteListed delete) {
+            return segment.tableId < delete.nextId()
+                    ? execute(new SegmentCommand.Delete(name))
+                    : SegmentReply.Ok.INSTANCE;
         }
         if (command instanceof SegmentCommand.GetInfo) {
             return new SegmentReply.Info(

@@ -8,6 +8,7 @@ import static io.headrace.engine.streams.StreamsFixtures.fixed;
 import static io.headrace.engine.streams.StreamsFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.streams.api.ReaderGroupConfiguration;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamConfiguration;
@@ -158,6 +159,49 @@ class ScopeLifecycleTest {
         rig.execute(new StreamCommand.CreateScope("s"));
         rig.execute(createStream(S, 2));
         assertThat(current(rig, S)).containsExactly("2@0", "3@0");
+    }
+
+    @Test
+    void deletesTableSegmentsOfClientsDespiteCrashAtAnyStep() {
+        for (int crashAfter = 1; ; crashAfter++) {
+            StreamsHarness rig = withTableSegments(true);
+            rig.crashAt = rig.steps + crashAfter;
+            rig.submit(new StreamCommand.DeleteScopeRecursive("s"));
+            rig.runUntilIdle();
+
+            assertThat(rig.execute(new StreamCommand.CheckScopeExists("s"))).isEqualTo(new Exists(false));
+            assertThat(rig.store.segments).containsOnlyKeys("s2/g_kvtable/0.#epoch.0");
+            if (rig.steps < rig.crashAt) {
+                break;
+            }
+        }
+    }
+
+    @Test
+    void keepsTableSegmentsOfClientsUntilAllNodesAreUpgraded() {
+        StreamsHarness rig = withTableSegments(false);
+
+        assertThat(rig.execute(new StreamCommand.DeleteScopeRecursive("s"))).isEqualTo(DeleteScopeStatus.SUCCESS);
+
+        assertThat(rig.segmentCalls).noneMatch(call -> call.command() instanceof SegmentCommand.ListTableSegments);
+    }
+
+    /** Spreads the segments over two partitions, each of which needs several steps to list them. */
+    private static StreamsHarness withTableSegments(boolean isUpgraded) {
+        StreamsHarness rig = withStream(1);
+        rig.store.partitionOf = name -> name.charAt(name.length() - 1) % 2;
+        rig.machineSetup = machine -> {
+            machine.setUpgraded(() -> isUpgraded);
+            machine.setSegmentsPartitions(List.of("0", "1"));
+        };
+        rig.machineSetup.accept(rig.machine);
+        for (int i = 0; i < 6; i++) {
+            rig.store.execute(new SegmentCommand.CreateTable("s/index/" + i, 0, 0));
+        }
+        for (String scope : List.of("s", "s2")) {
+            rig.store.execute(new SegmentCommand.CreateTable(scope + "/g_kvtable/0.#epoch.0", 0, 0));
+        }
+        return rig;
     }
 
     /**

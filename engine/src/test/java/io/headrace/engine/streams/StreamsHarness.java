@@ -112,6 +112,9 @@ final class StreamsHarness {
 
     final List<InternalCommand.WorkflowCall> streamCalls = new ArrayList<>();
 
+    /** Applied to the state machine of each new owner. */
+    Consumer<StreamsMachine> machineSetup = created -> {};
+
     long now = 1_000_000;
     int turns;
 
@@ -167,6 +170,7 @@ final class StreamsHarness {
             }
         });
         created.rows().attach(new UncachedStateBase(base, loads, () -> {}));
+        machineSetup.accept(created);
         return created;
     }
 

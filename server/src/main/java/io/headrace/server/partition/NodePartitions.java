@@ -209,6 +209,7 @@ public final class NodePartitions {
                 (command, replyTo) -> loop.execute(() -> streams.submit(command.scope(), command, replyTo)),
                 self);
         machine.setDiskShortage(diskShortage);
+        machine.setSegmentsPartitions(segments.routingNames());
         machine.setUpgraded(() -> streams.featureLevel().supports(FeatureLevel.V0_5));
         return machine;
     }

@@ -173,19 +173,24 @@ final class MirrorRecoveryTest extends CommandTest {
     }
 
     @Test
-    void restoresTableSegmentAfterDiscardingIt() {
-        String segment = scope + "/index/0";
+    void restoresTableSegmentsOfDeletedScope() {
+        List<String> archived = List.of(TableSegmentFixture.ofGroup(scope, "billing"), scope + "/index/0");
         ok("scope create " + scope);
-        TableSegmentFixture.create(server, segment);
+        archived.forEach(segment -> TableSegmentFixture.create(server, segment));
         ok(backup);
-        TableSegmentFixture.create(server, scope + "/newer/0");
-        deleteScope();
-        assertThat(fails(restore)).contains("headrace mirror discard", "--table-segment " + segment);
+        for (int i = 0; i < 8; i++) {
+            TableSegmentFixture.create(server, scope + "/newer/" + i);
+        }
+        String error = fails(restore);
 
-        String discard = "mirror discard" + fromArchive + " --table-segment ";
-        assertThat(fails(discard + scope + "/newer/0")).contains("archive does not contain");
-        ok(discard + segment);
+        deleteScope();
+        ok("scope create " + scope);
+        assertThat(TableSegmentFixture.list(server, scope)).isEmpty();
+        assertThat(error).contains("not owned by this mirror", "headrace scope delete --recursive " + scope);
+
+        deleteScope();
         ok(restore);
+        assertThat(TableSegmentFixture.list(server, scope)).isEqualTo(archived);
         ok(backup); // Succeeds only if the entries equal the archived ones.
     }
 

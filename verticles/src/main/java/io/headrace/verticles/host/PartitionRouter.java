@@ -7,6 +7,10 @@ import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.tables.TableCommand;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -116,6 +120,17 @@ public final class PartitionRouter<C, R> {
     /** Returns the index of the partition that owns {@code name}, from 0 to {@link #count()} - 1. */
     public int indexOf(String name) {
         return table[slotOf.applyAsInt(name)];
+    }
+
+    /** Returns one name that each partition owns, for callers that can address a partition only by name. */
+    public List<String> routingNames() {
+        Map<Integer, String> names = new TreeMap<>();
+        long partitions = Arrays.stream(table).distinct().count();
+        for (int i = 0; names.size() < partitions; i++) {
+            String name = Integer.toString(i);
+            names.putIfAbsent(indexOf(name), name);
+        }
+        return List.copyOf(names.values());
     }
 
     /** Registers partition {@code index} as local, or unregisters it if {@code partition} is null. */

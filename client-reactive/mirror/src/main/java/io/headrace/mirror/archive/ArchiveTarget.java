@@ -304,12 +304,6 @@ public final class ArchiveTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> discardTableSegment(String segment) {
-        return Future.failedFuture(
-                new RejectedException("cannot discard " + segment + " from an archive; the target must be a server"));
-    }
-
-    @Override
     public Future<Boolean> ownsTableSegment(String segment) {
         return Future.succeededFuture(true);
     }

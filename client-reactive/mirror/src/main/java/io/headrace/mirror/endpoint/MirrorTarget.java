@@ -136,9 +136,6 @@ public interface MirrorTarget {
     /** Like {@link #deleteTable}, for a table segment that belongs to no key-value table. */
     Future<Void> deleteTableSegment(String segment);
 
-    /** Deletes a table segment that no mirror owns, if it exists. Only an operator's explicit request may cause this. */
-    Future<Void> discardTableSegment(String segment);
-
     /** Returns whether an existing table segment belongs to this mirror. */
     Future<Boolean> ownsTableSegment(String segment);
 

@@ -332,11 +332,6 @@ public final class ServerTarget implements MirrorTarget {
     }
 
     @Override
-    public Future<Void> discardTableSegment(String segment) {
-        return tables.discardSegment(segment);
-    }
-
-    @Override
     public Future<Boolean> ownsTableSegment(String segment) {
         return tables.isOwned(segment);
     }

@@ -2,15 +2,12 @@
 package io.headrace.mirror.remote;
 
 import io.headrace.client.ConflictException;
-import io.headrace.client.NotFoundException;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableName;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.control.TableCalls;
 import io.headrace.codecs.wire.MirrorTableClaim;
-import io.headrace.codecs.wire.SegmentReply.SegmentDeleted;
-import io.headrace.codecs.wire.TableRequest.DeleteTableSegment;
 import io.headrace.mirror.endpoint.MirrorSource;
 import io.headrace.mirror.endpoint.TableSegmentState;
 import io.vertx.core.Future;
@@ -96,19 +93,10 @@ final class TargetTableManager {
                 .recover(cause -> Future.failedFuture(
                         cause instanceof ConflictException
                                 ? new ConflictException("target table segment " + segment
-                                        + " is not owned by this mirror; to replace it, run \"headrace mirror discard\" with"
-                                        + " the same arguments and --table-segment " + segment
-                                        + ", then repeat this command")
+                                        + " is not owned by this mirror; to replace it, stop its clients, delete the target's scope and all"
+                                        + " its contents with \"headrace scope delete --recursive "
+                                        + segment.substring(0, segment.indexOf('/')) + "\", then repeat this command")
                                 : cause));
-    }
-
-    Future<Void> discardSegment(String segment) {
-        return resources
-                .stores()
-                .call(segment, SegmentDeleted.class, (id, token) -> new DeleteTableSegment(id, segment, false, token))
-                .<Void>mapEmpty()
-                .recover(cause ->
-                        cause instanceof NotFoundException ? Future.succeededFuture() : Future.failedFuture(cause));
     }
 
     Future<Boolean> releaseSegment(String segment) {

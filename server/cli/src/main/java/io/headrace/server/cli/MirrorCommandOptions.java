@@ -62,7 +62,7 @@ final class MirrorCommandOptions extends CommonOptions {
             names = "--table-segment",
             paramLabel = "NAME",
             description = "Table segment (SCOPE/NAME/NUMBER) that belongs to no key-value table, to copy from a"
-                    + " source that cannot list it, or to discard. Can be repeated.")
+                    + " source that cannot list it. Can be repeated.")
     List<String> tableSegments = new ArrayList<>();
 
     @Parameters(paramLabel = "SCOPE", arity = "0..*", description = "Scopes to copy, including all their contents.")

@@ -10,7 +10,6 @@ import io.headrace.mirror.Mirror.Progress;
 import io.headrace.mirror.MirrorBacklog;
 import io.headrace.mirror.MirrorEndpoints;
 import io.headrace.mirror.TargetRecovery;
-import io.headrace.server.cli.text.CommandException;
 import io.headrace.server.cli.text.Console;
 import io.headrace.server.cli.text.OutputRow;
 import io.headrace.server.cli.text.Units;
@@ -193,31 +192,6 @@ final class MirrorCommands implements Callable<Integer> {
                 }
             }
         }
-    }
-
-    @Command(
-            name = "discard",
-            description = {
-                "Deletes the table segments given by --table-segment from the target, so that they can be copied again.",
-                "Their entries on the target are lost. Deletes nothing unless the source has a readable copy of each."
-            })
-    static void discard(@Mixin MirrorCommandOptions options) throws InterruptedException {
-        if (options.tableSegments.isEmpty()) {
-            throw CommandException.badUsage("name each segment to delete with --table-segment SCOPE/NAME/NUMBER");
-        }
-        if (options.from.equals(options.to)) {
-            throw CommandException.badUsage("--from and --to must name different locations");
-        }
-        options.run(endpoints -> {
-            endpoints.awaitDone(
-                    () -> TargetRecovery.discard(endpoints.source(), endpoints.target(), options.selection()));
-            options.printer()
-                    .printResult(
-                            new OutputRow()
-                                    .with("segments", String.join(",", options.tableSegments))
-                                    .with("deleted", true),
-                            "deleted " + String.join(", ", options.tableSegments) + " from " + options.to);
-        });
     }
 
     /** Seals the source and waits for the final copy. Completes one pass before sealing to minimize writer downtime. */
