@@ -144,6 +144,21 @@ public final class Administration {
     }
 
     /**
+     * Lists the qualified names of a scope's table segments that belong to no key-value table. Pravega's Python, Go, Node.js
+     * and Rust clients keep their reader groups in such segments. The server asks all its partitions, so do not poll this
+     * method. Fails with {@link RejectedException} unless all nodes run Headrace 0.5.0 or later.
+     */
+    public Flowable<String> tableSegments(String scope) {
+        return resources
+                .loop()
+                .single(() -> tables.listStandaloneSegments(scope))
+                .flattenAsFlowable(listed -> listed.filter(TableCalls.StandaloneSegments::isUpgraded)
+                        .orElseThrow(() -> new RejectedException("cannot list the table segments of scope " + scope
+                                + ": this requires Headrace 0.5.0 or later on all nodes"))
+                        .names());
+    }
+
+    /**
      * Deletes a key-value table and all its entries. Emits false if it does not exist, which can also happen when a
      * successful request is retried after a connection loss.
      */

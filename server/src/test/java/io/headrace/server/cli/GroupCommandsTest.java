@@ -193,7 +193,10 @@ final class GroupCommandsTest extends CommandTest {
         String table = scope + "/t";
         ok("scope create " + scope);
         ok("kvt create " + table + " --partitions 2 --key-bytes 8");
+        String group = TableSegmentFixture.ofGroup(scope, "billing");
+        TableSegmentFixture.create(server, group);
         assertThat(ok("kvt list " + scope).out()).isEqualTo("TABLE\n" + table + "\n");
+        assertThat(ok("kvt segments " + scope).out()).isEqualTo("SEGMENT\n" + group + "\n");
         assertThat(ok("kvt describe " + table).out()).containsPattern("(?m)^id +[-0-9a-f]{36}\npartitions +2$");
         String version = ok("kvt put -o json " + table + " apple 3").json().getString("version");
         ok("kvt put " + table + " pear 4");

@@ -120,6 +120,23 @@ final class TableCommands {
                         "no tables in scope " + scope + "; create one with: headrace kvt create " + scope + "/NAME"));
     }
 
+    @Command(
+            name = "segments",
+            description = {
+                "Lists the table segments in a scope that belong to no table.",
+                "Pravega's Python, Go, Node.js and Rust clients keep their reader groups in such segments."
+            })
+    static void segments(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
+            throws InterruptedException {
+        connection.run(CommandSubject.scope(scope), session -> session.printer()
+                .list(
+                        session.administration()
+                                .tableSegments(scope)
+                                .map(segment -> new OutputRow().with("segment", segment))
+                                .blockingIterable(),
+                        "no table segments outside tables in scope " + scope));
+    }
+
     @Command(name = "describe", description = "Shows a table's ID and settings.")
     static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/TABLE") TableName table)
             throws InterruptedException {
