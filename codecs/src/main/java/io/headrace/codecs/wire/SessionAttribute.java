@@ -23,9 +23,14 @@ public record SessionAttribute(boolean isRenewal, int timeoutMillis, long sessio
     public static Optional<SessionAttribute> of(UUID id) {
         long type = id.getMostSignificantBits() >>> Integer.SIZE;
         int timeoutMillis = (int) id.getMostSignificantBits();
-        return (type == RENEWAL || type == QUERY) && timeoutMillis > 0
+        return hasPrefix(id.getMostSignificantBits()) && timeoutMillis > 0
                 ? Optional.of(new SessionAttribute(type == RENEWAL, timeoutMillis, id.getLeastSignificantBits()))
                 : Optional.empty();
+    }
+
+    static boolean hasPrefix(long idHigh) {
+        long type = idHigh >>> Integer.SIZE;
+        return type == RENEWAL || type == QUERY;
     }
 
     /** Returns the attribute ID. */

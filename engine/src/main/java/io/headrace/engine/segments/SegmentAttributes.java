@@ -146,7 +146,7 @@ final class SegmentAttributes {
 
     /** Records the event number of the append with which the segment now ends. */
     void setEventNumber(long idHigh, long idLow, long number, long millis, LayeredState state) {
-        if (AttributeLifetime.isRandom(idHigh)) {
+        if (AttributeLifetime.isRandom(idHigh, idLow, segment.name)) {
             putExpiring(idHigh, idLow, number, millis, segment.length, state);
         } else {
             set(idHigh, idLow, number, millis, state);

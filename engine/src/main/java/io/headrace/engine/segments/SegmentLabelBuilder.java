@@ -129,7 +129,7 @@ public final class SegmentLabelBuilder {
         // The appends to a merged segment can be parts of one large event.
         if (append != null && append.segment() == segment.id) {
             addBoundary(end);
-            if (!AttributeLifetime.isRandom(append.writerHigh())) {
+            if (!AttributeLifetime.isRandom(append.writerHigh(), append.writerLow(), segment.name)) {
                 producers.put(new UUID(append.writerHigh(), append.writerLow()), append.eventNumber());
             }
         }

@@ -37,7 +37,7 @@ final class SegmentQueries {
     static SegmentReply producerAttributes(Segment segment, SegmentCommand.ListProducerAttributes command) {
         List<SegmentReply.AttributeValue> found = new ArrayList<>();
         UUID next = segment.attributes.scan(command.from(), (high, low, value) -> {
-            if (AttributeLifetime.isProducerState(high)) {
+            if (AttributeLifetime.isProducerState(high, low)) {
                 found.add(new SegmentReply.AttributeValue(new UUID(high, low), value));
             }
         });

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.engine.streams;
 
+import io.headrace.codecs.wire.AttributeLifetime;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.engine.streams.Row.EmittedWatermark;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatermarkEmission implements Workflow {
     /** The writer ID used for appends to mark streams. */
-    static final UUID WRITER = new UUID(0x6865_6164_7261_6365L, 1);
+    static final UUID WRITER = new UUID(AttributeLifetime.RESERVED_PREFIX, 1);
 
     /** The segment attribute that revisioned stream clients read as the stream's mark. */
     static final UUID REVISION_MARK = UUID.fromString("7df9a874-246c-c9d6-9397-cdd19ead68c5");

@@ -4,6 +4,7 @@ package io.headrace.engine.segments;
 import static io.headrace.engine.segments.SegmentCommand.NO_VALUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.wire.AttributeLifetime;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
@@ -63,6 +64,29 @@ final class AttributeCleanerTest {
         truncate();
         cleanAfter(0);
         assertThat(isPresent(writer)).isFalse();
+    }
+
+    @Test
+    void expiresRandomWritersOfAnyVersion() {
+        List<UUID> writers = new ArrayList<>();
+        for (long version = 0; version < 16; version++) {
+            writers.add(append(new UUID((random.nextLong() & ~0xF000L) | version << 12, random.nextLong() >>> 1)));
+        }
+        truncate();
+        cleanAfter(15 * DAY);
+        assertThat(writers).noneMatch(this::isPresent);
+    }
+
+    @Test
+    void keepsMirrorAndCommitWriters() {
+        List<UUID> kept = List.of(
+                append(new UUID(
+                        UUID.nameUUIDFromBytes(new byte[1]).getMostSignificantBits(),
+                        RoutingKeyHash.attributeId(SEGMENT).getLeastSignificantBits())),
+                append(new UUID(0x6865_6164_7261_6365L, random.nextLong())));
+        truncate();
+        cleanAfter(1000 * DAY);
+        assertThat(kept).allMatch(this::isPresent);
     }
 
     @Test

@@ -29,6 +29,8 @@ final class SegmentQueriesTest {
             UUID id = UUID.nameUUIDFromBytes(Long.toString(i).getBytes(StandardCharsets.UTF_8));
             expected.put(i % 2 == 0 ? id : AttributeLifetime.ephemeral(id), i);
             set(new UUID(0x4000, i), i);
+            // Random bits can resemble a version without the variant.
+            set(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits() >>> 1), i);
         }
         expected.forEach(this::set);
         rig.handOver();

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import io.headrace.codecs.control.CreateTxnRequest;
 import io.headrace.codecs.control.DelegationToken;
 import io.headrace.codecs.control.GetEpochSegmentsRequest;
+import io.headrace.codecs.control.GetSegmentsRequest;
 import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.OpenStreamRequest;
 import io.headrace.codecs.control.StreamCutRange;
@@ -63,6 +64,8 @@ final class DelegationTokenIssuer {
             return open.getStreamInfo();
         } else if (request instanceof CreateTxnRequest transaction) {
             return transaction.getStreamInfo();
+        } else if (request instanceof GetSegmentsRequest head) {
+            return head.getStreamInfo();
         } else if (request instanceof GetEpochSegmentsRequest epoch) {
             return epoch.getStreamInfo();
         } else if (request instanceof StreamCutRange range) {

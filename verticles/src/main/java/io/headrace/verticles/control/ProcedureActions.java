@@ -129,8 +129,8 @@ final class ProcedureActions {
                     request -> on(WRITE_STREAM, request.getPosition().getStreamInfo())),
             entry("removeWriter", RemoveWriterRequest.class, request -> on(WRITE_STREAM, request.getStream())),
             entry("getURI", SegmentId.class, request -> on(LOCATE_SEGMENTS, request.getStreamInfo())),
-            entry("getCurrentSegments", StreamInfo.class, request -> segmentsWithToken(request)),
-            entry("getSegments", GetSegmentsRequest.class, request -> segmentsWithToken(request.getStreamInfo())),
+            entry("getCurrentSegments", StreamInfo.class, request -> on(LOCATE_SEGMENTS, request)),
+            entry("getSegments", GetSegmentsRequest.class, request -> on(LOCATE_SEGMENTS, request.getStreamInfo())),
             entry(
                     "getEpochSegments",
                     GetEpochSegmentsRequest.class,
@@ -272,12 +272,5 @@ final class ProcedureActions {
     private static Action mirrorInto(String segment) {
         SegmentName name = SegmentName.parse(segment).orElseGet(() -> SegmentName.of("", segment, 0));
         return MIRROR_STREAM.on(name.scope(), name.stream());
-    }
-
-    /** As in Pravega, a request for segments counts as writing unless the client opts out of the included token. */
-    private static Action segmentsWithToken(StreamInfo stream) {
-        return on(
-                stream.getAccessOperation() == StreamInfo.AccessOperation.NONE ? LOCATE_SEGMENTS : APPEND_STREAM,
-                stream);
     }
 }

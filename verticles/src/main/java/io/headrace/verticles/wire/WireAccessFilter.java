@@ -251,7 +251,8 @@ final class WireAccessFilter {
                         .isPresent()) {
             return Operation.READ_STREAM;
         }
-        if (request instanceof SegmentRequest.GetSegmentAttribute get && isUnguessable(get.attributeId())) {
+        if (request instanceof SegmentRequest.GetSegmentAttribute get
+                && isUnguessable(get.attributeId(), get.segment())) {
             return Operation.LOCATE_SEGMENTS;
         }
         if (isPlainAppend(request)) {
@@ -272,21 +273,22 @@ final class WireAccessFilter {
             return false;
         }
         if (request instanceof AppendCommand.SetupAppend setup) {
-            return isUnguessable(setup.writerId());
+            return isUnguessable(setup.writerId(), setup.segment());
         }
         if (request instanceof MergeSegments merge) {
             // A token also covers the table of the same name, where its bearer may be able to stage events of any size.
             return SegmentName.isTransientSegment(merge.source())
                     && merge.source().startsWith(merge.target())
-                    && merge.attributeUpdates().stream().allMatch(update -> isUnguessable(update.attributeId()));
+                    && merge.attributeUpdates().stream()
+                            .allMatch(update -> isUnguessable(update.attributeId(), merge.target()));
         }
         return request instanceof SegmentRequest.CreateTransientSegment
                 || (request instanceof SegmentRequest.DeleteSegment
                         && SegmentName.isTransientSegment(request.segment()));
     }
 
-    private static boolean isUnguessable(UUID id) {
-        return AttributeLifetime.isRandom(id.getMostSignificantBits())
+    private static boolean isUnguessable(UUID id, String segment) {
+        return AttributeLifetime.isRandom(id.getMostSignificantBits(), id.getLeastSignificantBits(), segment)
                 || AttributeLifetime.isEphemeral(id.getMostSignificantBits());
     }
 }

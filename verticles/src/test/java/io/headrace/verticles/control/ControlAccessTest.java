@@ -14,12 +14,14 @@ import io.headrace.codecs.control.CreateReaderGroupResponse;
 import io.headrace.codecs.control.CreateScopeStatus;
 import io.headrace.codecs.control.CreateStreamStatus;
 import io.headrace.codecs.control.DelegationToken;
+import io.headrace.codecs.control.GetSegmentsRequest;
 import io.headrace.codecs.control.ReaderGroupConfiguration;
 import io.headrace.codecs.control.ReaderGroupInfo;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.ScopesRequest;
 import io.headrace.codecs.control.ScopesResponse;
 import io.headrace.codecs.control.SegmentRanges;
+import io.headrace.codecs.control.SegmentsAtTime;
 import io.headrace.codecs.control.StreamConfig;
 import io.headrace.codecs.control.StreamCut;
 import io.headrace.codecs.control.StreamInfo;
@@ -254,6 +256,28 @@ final class ControlAccessTest {
         SegmentRanges ranges = callOk("anna", "getCurrentSegments", info("s", "t"), SegmentRanges.getDefaultInstance());
         assertThat(check(ranges.getDelegationToken(), "s/t/0.#epoch.0", Level.READ_UPDATE))
                 .isEqualTo(Verdict.ALLOWED);
+    }
+
+    /** Pravega's Rust client names no access operation. */
+    @Test
+    void givesReaderSegmentsWithTokenThatOnlyReads() {
+        callOk(
+                ADMIN,
+                "createScope",
+                ScopeInfo.newBuilder().setScope("s").build(),
+                CreateScopeStatus.getDefaultInstance());
+        createStream("s", "t");
+        access.add("anna", "prn::/scope:s/stream:t,READ");
+        GetSegmentsRequest head =
+                GetSegmentsRequest.newBuilder().setStreamInfo(info("s", "t")).build();
+        for (String token : List.of(
+                callOk("anna", "getSegments", head, SegmentsAtTime.getDefaultInstance())
+                        .getDelegationToken(),
+                callOk("anna", "getCurrentSegments", info("s", "t"), SegmentRanges.getDefaultInstance())
+                        .getDelegationToken())) {
+            assertThat(check(token, "s/t/0.#epoch.0", Level.READ)).isEqualTo(Verdict.ALLOWED);
+            assertThat(check(token, "s/t/0.#epoch.0", Level.APPEND)).isEqualTo(Verdict.DENIED);
+        }
     }
 
     @Test

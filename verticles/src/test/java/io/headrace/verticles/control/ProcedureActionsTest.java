@@ -11,7 +11,6 @@ import io.headrace.security.AccessService;
 import io.headrace.security.Action;
 import io.headrace.security.AuditEvent.Origin;
 import io.headrace.security.Authorizer;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,7 @@ final class ProcedureActionsTest {
             getDelegationToken getURI checkScale checkStreamExists getStreamConfiguration getSegmentsImmediatelyFollowing
             getSegmentsImmediatlyFollowing getSegmentsBetween isSegmentValid isStreamCutValid getTimesOfCut getEventsFrom
             checkTransactionState listCompletedTransactions listOpenTransactions getStreamIdentity getFinalCut getRetainedEpoch
-            listProducerAttributes openStream
+            listProducerAttributes openStream getCurrentSegments getSegments
             """,
             "READ_UPDATE on prn::/scope:s/stream:t",
             """
@@ -65,8 +64,7 @@ final class ProcedureActionsTest {
             }
         });
 
-        List.of("getCurrentSegments", "getSegments", "createStreamOnAppend")
-                .forEach(name -> expected.put(name, "APPEND on prn::/scope:s/stream:t"));
+        expected.put("createStreamOnAppend", "APPEND on prn::/scope:s/stream:t");
         Map<String, String> actual = new TreeMap<>();
         for (MethodDescriptor procedure :
                 ScopeInfo.getDescriptor().getFile().getServices().get(0).getMethods()) {

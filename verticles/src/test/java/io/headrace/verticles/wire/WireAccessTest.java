@@ -3,6 +3,7 @@ package io.headrace.verticles.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.codecs.wire.AdminRequest;
 import io.headrace.codecs.wire.AppendCommand.SetupAppend;
@@ -17,6 +18,7 @@ import io.headrace.codecs.wire.SegmentReply.StreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest;
 import io.headrace.codecs.wire.SegmentRequest.GetStreamSegmentInfo;
 import io.headrace.codecs.wire.SegmentRequest.ReadSegment;
+import io.headrace.codecs.wire.SessionAttribute;
 import io.headrace.codecs.wire.TableRequest;
 import io.headrace.codecs.wire.WireCommand;
 import io.headrace.engine.segments.SegmentCommand;
@@ -204,6 +206,48 @@ final class WireAccessTest {
                 .isOne();
         access.revoke("anna", "prn::*");
         assertThat(client.read(AuthTokenCheckFailed.class).errorCode()).isEqualTo(AuthTokenCheckFailed.EXPIRED);
+    }
+
+    /** Pravega's Rust client sets neither the version nor the variant of its IDs. */
+    @Test
+    void admitsAppendTokenWithRandomWriterIdOfAnyVersion() {
+        access.add("anna", "prn::*,APPEND");
+        store.create(SEGMENT);
+        String token = access.token("anna", "s", "t", Level.APPEND);
+        for (long version = 0; version < 16; version++) {
+            UUID id = new UUID(0x9e37_79b9_7f4a_0c15L | version << 12, 0x2545_f491_4f6c_dd1dL);
+            client.assertReply(new SetupAppend(1, id, SEGMENT, token), new AppendSetup(1, SEGMENT, id, Long.MIN_VALUE));
+            client.append(id, 1, 1, new byte[EventFrames.HEADER_BYTES], 1).read(DataAppended.class);
+        }
+    }
+
+    @Test
+    void keepsDerivedIdsFromAppendToken() {
+        access.add("anna", "prn::*,APPEND");
+        store.create(SEGMENT);
+        String token = access.token("anna", "s", "t", Level.APPEND);
+        UUID named = UUID.nameUUIDFromBytes(EVENT);
+        UUID mirror = new UUID(
+                named.getMostSignificantBits(),
+                RoutingKeyHash.attributeId(SEGMENT).getLeastSignificantBits());
+        assertThat(mirror.variant()).isNotEqualTo(named.variant());
+        String staging = SegmentName.transientSegment(SEGMENT, named, named);
+        for (UUID id : List.of(
+                named,
+                mirror,
+                RoutingKeyHash.attributeId("RevisionStreamClientMark"),
+                new UUID(0x6865_6164_7261_6365L, -2), // a commit writer
+                new SessionAttribute(true, 10_000, -2).id(),
+                new UUID(Long.MIN_VALUE, -2),
+                new UUID(1, 2))) {
+            for (Request request : List.of(
+                    new SetupAppend(7, id, SEGMENT, token),
+                    new SegmentRequest.GetSegmentAttribute(7, SEGMENT, id, token),
+                    new SegmentRequest.MergeSegments(
+                            7, SEGMENT, staging, token, List.of(new SegmentRequest.AttributeUpdate(id, 1, 1, 0))))) {
+                client.assertReply(request, new AuthTokenCheckFailed(7, AuthTokenCheckFailed.CHECK_FAILED));
+            }
+        }
     }
 
     /** The segment stands for one that is created, with its stream of records, just after the format was looked up. */

@@ -20,7 +20,7 @@ import io.headrace.client.internal.group.GroupConfig;
 import io.headrace.client.internal.read.WatermarkReader;
 import io.headrace.client.internal.revision.RevisionLog;
 import io.headrace.codecs.name.Names;
-import io.headrace.codecs.name.RoutingKeyHash;
+import io.headrace.codecs.wire.AttributeLifetime;
 import io.headrace.codecs.wire.EventFrames;
 import io.headrace.mirror.BoundedFanOut;
 import io.headrace.mirror.endpoint.ByteRange;
@@ -155,7 +155,9 @@ public final class ServerTarget implements MirrorTarget {
     public Future<Long> append(StreamName stream, ByteRange range, ByteRangeReader reader) {
         String segment = SegmentOperations.nameOf(stream, range.segment());
         if (range.bytes() > EventFrames.MAX_EVENT) {
-            return new LargeRangeCopier(resources, segment, writerIdFor(segment), range, reader).run();
+            return new LargeRangeCopier(
+                            resources, segment, AttributeLifetime.mirrorWriter(mirror, segment), range, reader)
+                    .run();
         }
         if (copiers.size() >= MAX_OPEN_STREAMS && !copiers.containsKey(stream)) {
             copiers.entrySet().stream()
@@ -164,20 +166,12 @@ public final class ServerTarget implements MirrorTarget {
                     .ifPresent(idle -> disconnect(idle.getKey()));
         }
         return copiers.computeIfAbsent(stream, name -> new HashMap<>())
-                .computeIfAbsent(segment, name -> new SegmentCopier(resources, name, writerIdFor(name)))
+                .computeIfAbsent(
+                        segment,
+                        name -> new SegmentCopier(resources, name, AttributeLifetime.mirrorWriter(mirror, name)))
                 .append(range, reader)
                 .map(range.to())
                 .onFailure(cause -> disconnect(stream));
-    }
-
-    /**
-     * Returns the deterministic writer ID for a segment. Its upper 64 bits match the mirror ID, which lets the target
-     * recognize the writer. Each segment needs a distinct ID because appends do not carry the segment name.
-     */
-    private UUID writerIdFor(String segment) {
-        return new UUID(
-                mirror.getMostSignificantBits(),
-                RoutingKeyHash.attributeId(segment).getLeastSignificantBits());
     }
 
     /** Closes a stream's copiers when its segments are replaced or their state is unknown after a failure. */

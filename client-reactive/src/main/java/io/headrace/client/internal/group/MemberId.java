@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.client.internal.group;
 
+import io.headrace.codecs.wire.AttributeLifetime;
 import io.headrace.codecs.wire.SessionAttribute;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,9 +22,6 @@ import java.util.regex.Pattern;
 record MemberId(String name, Duration timeout, long session) {
 
     private static final Pattern FORMAT = Pattern.compile("([^~]+)~([1-9][0-9]{0,8})~([0-9a-f]{1,16})");
-
-    /** The upper half of all commit writer IDs: "headrace" in ASCII. */
-    private static final long COMMIT_WRITER_PREFIX = 0x6865616472616365L;
 
     /** Returns a random session number. It leaves room for the leading zero, even after many increments. */
     static long newSession(Random random) {
@@ -57,7 +55,7 @@ record MemberId(String name, Duration timeout, long session) {
 
     /** Returns the writer ID under which a session appends its commit decisions; see {@link OutputCommitter}. */
     static UUID commitWriter(long session) {
-        return new UUID(COMMIT_WRITER_PREFIX, session);
+        return new UUID(AttributeLifetime.RESERVED_PREFIX, session);
     }
 
     @Override

@@ -11,7 +11,7 @@ import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.read.SegmentPage;
-import io.headrace.codecs.name.RoutingKeyHash;
+import io.headrace.codecs.wire.AttributeLifetime;
 import io.headrace.codecs.wire.EventFrames;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -28,7 +28,7 @@ public final class RevisionLog {
     public static final long NO_MARK = Long.MIN_VALUE;
 
     /** The segment attribute that stores the mark. */
-    public static final UUID MARK = RoutingKeyHash.attributeId("RevisionStreamClientMark");
+    public static final UUID MARK = AttributeLifetime.REVISION_MARK;
 
     /**
      * The segment's offset range.
