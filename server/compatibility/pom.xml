@@ -93,6 +93,24 @@
       <version>${pravega.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- Only for the model classes of the REST API, which Jackson fills. -->
+    <dependency>
+      <groupId>io.pravega</groupId>
+      <artifactId>pravega-controller</artifactId>
+      <version>${pravega.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- The Pravega schema registry's table storage layer, without its web server and schema parsers. -->
     <dependency>
       <groupId>io.pravega</groupId>

@@ -291,7 +291,7 @@ function Settings({ scope, name, config, growth, refresh }) {
 
 export function Stream({ scope, name, rest: [tab = ''], query }) {
   const growth = useStreamStats(scope, name, true, 2000)
-  const config = usePolling(() => get(streamPath(scope, name)), ['settings'], 15_000)
+  const config = usePolling(() => get(streamPath(scope, name), { details: true }), ['settings'], 15_000)
   const groups = useReaders()
   const readers = groups?.byStream.get(`${scope}/${name}`) ?? []
   const refresh = () => {

@@ -39,7 +39,7 @@ class RecordStreamTest {
                 .isTrue();
 
         assertThat(SegmentIds.current(client, "a")).hasSize(2);
-        assertThat(http(client, "/a", "")).contains("\"format\":\"RECORDS\"");
+        assertThat(http(client, "/a?details=true", "")).contains("\"format\":\"RECORDS\"");
     }
 
     @Test

@@ -47,16 +47,23 @@ final class StreamJson {
 
     private StreamJson() {}
 
-    /** Describes an existing stream. */
-    static JsonObject of(StreamReply.Configuration stream) {
-        JsonObject json = of(stream.stream(), stream.configuration());
+    /**
+     * Describes an existing stream.
+     *
+     * @param withDetails whether to add the fields that Pravega's model classes reject
+     */
+    static JsonObject of(StreamReply.Configuration stream, boolean withDetails) {
+        JsonObject json = of(stream.stream(), stream.configuration(), withDetails);
         StreamReply.Identity identity = stream.identity();
-        return json.put("id", identity.id().toString()).put("firstSegmentNumber", identity.firstNumber());
+        return withDetails
+                ? json.put("id", identity.id().toString()).put("firstSegmentNumber", identity.firstNumber())
+                : json;
     }
 
-    static JsonObject of(StreamName stream, StreamConfiguration configuration) {
-        return addSettings(
+    static JsonObject of(StreamName stream, StreamConfiguration configuration, boolean withDetails) {
+        JsonObject json = addSettings(
                 JsonObject.of("scopeName", stream.scope(), "streamName", stream.stream()), configuration, "tags");
+        return withDetails && configuration.storesRecords() ? json.put(FORMAT, Format.RECORDS.name()) : json;
     }
 
     /** Returns a configuration in the form that {@link #read} accepts. */
@@ -70,10 +77,6 @@ final class StreamJson {
         RetentionPolicy retention = configuration.retention();
         if (retention != null) {
             json.put("retentionPolicy", retention(retention));
-        }
-        if (configuration.storesRecords()) {
-            // Otherwise the field is omitted, so that streams of values look exactly as they do in Pravega.
-            json.put(FORMAT, Format.RECORDS.name());
         }
         return json.put(tagsField, new JsonArray(List.copyOf(configuration.tags())))
                 .put("timestampAggregationTimeout", configuration.timestampAggregationTimeoutMillis())

@@ -49,7 +49,7 @@ final class StreamRoutes {
     void mount(AdminApi api, ApiRouter router) {
         api.route(router, HttpMethod.GET, STREAMS, Operation.READ_SCOPE, this::list);
         api.route(router, HttpMethod.POST, STREAMS, Operation.CREATE_STREAM, this::create);
-        api.route(router, HttpMethod.GET, STREAM, Operation.READ_STREAM, context -> get(AdminApi.stream(context)));
+        api.route(router, HttpMethod.GET, STREAM, Operation.READ_STREAM, this::get);
         api.route(router, HttpMethod.PUT, STREAM, Operation.UPDATE_STREAM, this::update);
         api.route(router, HttpMethod.DELETE, STREAM, Operation.DELETE_STREAM, this::delete);
         api.route(router, HttpMethod.PUT, STREAM + "/state", Operation.SEAL_STREAM, this::seal);
@@ -87,15 +87,20 @@ final class StreamRoutes {
                         throw ProblemException.badRequest("filter_type must be tag or showInternalStreams, got \""
                                 + AdminApi.parameter(context, "filter_type") + "\"");
                 };
-        return list(scope, names, AdminApi.continuationToken(context));
+        boolean withDetails = wantsDetails(context);
+        return list(
+                name -> describeListed(new StreamName(scope, name), withDetails),
+                names,
+                AdminApi.continuationToken(context));
     }
 
-    private Future<ApiResponse> list(String scope, Function<String, Future<Page>> names, String token) {
+    private Future<ApiResponse> list(
+            Function<String, Future<JsonObject>> describe, Function<String, Future<Page>> names, String token) {
         return names.apply(token)
-                .compose(page -> fillPage(scope, page, 0, new ArrayList<>(), 0))
+                .compose(page -> fillPage(describe, page, 0, new ArrayList<>(), 0))
                 // Skip to the next page if all streams on this one were deleted concurrently.
                 .compose(page -> page.streams().isEmpty() && !page.token().isEmpty()
-                        ? list(scope, names, page.token())
+                        ? list(describe, names, page.token())
                         : Future.succeededFuture(
                                 ApiResponse.ok(AdminApi.page("streams", page.streams(), page.token()))));
     }
@@ -109,7 +114,12 @@ final class StreamRoutes {
      * @param from the index of the next name to add
      * @param characters the current page size
      */
-    private Future<StreamPage> fillPage(String scope, Page page, int from, List<JsonObject> streams, long characters) {
+    private Future<StreamPage> fillPage(
+            Function<String, Future<JsonObject>> describe,
+            Page page,
+            int from,
+            List<JsonObject> streams,
+            long characters) {
         List<String> names = page.names();
         if (from == names.size() || characters >= MAX_PAGE_CHARACTERS) {
             return Future.succeededFuture(
@@ -117,7 +127,7 @@ final class StreamRoutes {
         }
         int to = Math.min(from + LOOKUP_BATCH_SIZE, names.size());
         List<Future<@Nullable JsonObject>> lookups = names.subList(from, to).stream()
-                .map(name -> describeListed(new StreamName(scope, name)).otherwise(StreamRoutes::ignoreNotFound))
+                .map(name -> describe.apply(name).otherwise(StreamRoutes::ignoreNotFound))
                 .toList();
         return Future.all(lookups).compose(all -> {
             long length = characters;
@@ -132,15 +142,16 @@ final class StreamRoutes {
                     length += found.encode().length();
                 }
             }
-            return fillPage(scope, page, done, streams, length);
+            return fillPage(describe, page, done, streams, length);
         });
     }
 
     /** Looking up a mark stream would create it, so it is listed with its initial configuration and without an ID. */
-    private Future<JsonObject> describeListed(StreamName stream) {
+    private Future<JsonObject> describeListed(StreamName stream, boolean withDetails) {
         return stream.isMark()
-                ? Future.succeededFuture(StreamJson.of(stream, StreamConfiguration.of(ScalingPolicy.fixed(1))))
-                : configuration(stream).map(StreamJson::of);
+                ? Future.succeededFuture(
+                        StreamJson.of(stream, StreamConfiguration.of(ScalingPolicy.fixed(1)), withDetails))
+                : configuration(stream).map(found -> StreamJson.of(found, withDetails));
     }
 
     private Future<ApiResponse> create(RoutingContext context) {
@@ -149,12 +160,14 @@ final class StreamRoutes {
         Action action = Action.createStream(stream.scope(), stream.stream());
         HttpAuthHandler.require(context, action);
         StreamConfiguration configuration = StreamJson.read(body);
+        boolean withDetails = wantsDetails(context);
         Future<ApiResponse> done = partitions
                 .checkQuota(context, stream)
                 .compose(allowed -> partitions.submit(
                         new StreamCommand.CreateStream(stream, configuration), StreamReply.CreateStreamStatus.class))
                 .compose(status -> switch (status) {
-                    case SUCCESS -> describeChanged(stream, configuration).map(ApiResponse::created);
+                    case SUCCESS ->
+                        describeChanged(stream, configuration, withDetails).map(ApiResponse::created);
                     case STREAM_EXISTS -> throw new ProblemException(409, "stream " + stream + " already exists");
                     case SCOPE_NOT_FOUND -> throw ScopeRoutes.notFound(stream.scope());
                     case INVALID_STREAM_NAME ->
@@ -165,19 +178,33 @@ final class StreamRoutes {
         return HttpAuthHandler.auditChange(context, action, done);
     }
 
-    private Future<ApiResponse> get(StreamName stream) {
-        return configuration(stream).map(found -> ApiResponse.ok(StreamJson.of(found)));
+    private Future<ApiResponse> get(RoutingContext context) {
+        boolean withDetails = wantsDetails(context);
+        return configuration(AdminApi.stream(context)).map(found -> ApiResponse.ok(StreamJson.of(found, withDetails)));
+    }
+
+    /** Pravega's model classes reject unknown fields, so a request must ask for them. */
+    private static boolean wantsDetails(RoutingContext context) {
+        String text = QueryParameters.get(context, "details", "false");
+        if (!text.equals("true") && !text.equals("false")) {
+            throw ProblemException.badField("details", "must be true or false, got \"" + text + "\"");
+        }
+        return text.equals("true");
     }
 
     /** Describes a stream after a successful change, which a failure to fetch its ID must not turn into an error. */
-    private Future<JsonObject> describeChanged(StreamName stream, StreamConfiguration configuration) {
-        return configuration(stream).map(StreamJson::of).otherwise(failure -> StreamJson.of(stream, configuration));
+    private Future<JsonObject> describeChanged(
+            StreamName stream, StreamConfiguration configuration, boolean withDetails) {
+        return configuration(stream)
+                .map(found -> StreamJson.of(found, withDetails))
+                .otherwise(failure -> StreamJson.of(stream, configuration, withDetails));
     }
 
     private Future<ApiResponse> update(RoutingContext context) {
         StreamName stream = AdminApi.stream(context);
         JsonBody body = AdminApi.body(context).allowOnly(StreamJson.FIELDS);
         StreamConfiguration requested = StreamJson.read(body);
+        boolean withDetails = wantsDetails(context);
         Future<ApiResponse> done = configuration(stream).compose(current -> {
             StreamConfiguration configuration = current.configuration().updatedTo(requested);
             if (body.has(StreamJson.FORMAT) && configuration.storesRecords() != requested.storesRecords()) {
@@ -191,7 +218,7 @@ final class StreamRoutes {
                     .map(status -> {
                         checkStatus(status, stream);
                         return ApiResponse.ok(StreamJson.of(
-                                new StreamReply.Configuration(stream, configuration, current.identity())));
+                                new StreamReply.Configuration(stream, configuration, current.identity()), withDetails));
                     });
         });
         return HttpAuthHandler.auditChange(context, done);

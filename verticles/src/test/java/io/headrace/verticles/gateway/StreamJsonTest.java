@@ -49,7 +49,7 @@ final class StreamJsonTest {
     @Test
     void roundTripsScaleFactorOfOne() {
         ScalingPolicy policy = new ScalingPolicy(ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC, 100, 1, 1);
-        String json = StreamJson.of(new StreamName("s", "a"), StreamConfiguration.of(policy))
+        String json = StreamJson.of(new StreamName("s", "a"), StreamConfiguration.of(policy), false)
                 .encode();
         assertThat(StreamJson.read(JsonBody.parse(json)).scaling()).isEqualTo(policy);
     }
@@ -57,7 +57,7 @@ final class StreamJsonTest {
     private static void assertRoundTrip(RetentionPolicy.Type type, long min, long expected) {
         RetentionPolicy policy = new RetentionPolicy(type, min, Long.MAX_VALUE);
         StreamConfiguration before = new StreamConfiguration(ScalingPolicy.fixed(1), policy, 0, new TreeSet<>(), 0);
-        String json = StreamJson.of(new StreamName("s", "a"), before).encode();
+        String json = StreamJson.of(new StreamName("s", "a"), before, false).encode();
         assertThat(StreamJson.read(JsonBody.parse(json)).retention())
                 .isEqualTo(new RetentionPolicy(type, expected, Long.MAX_VALUE));
     }

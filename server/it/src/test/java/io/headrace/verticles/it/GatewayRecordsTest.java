@@ -229,13 +229,14 @@ final class GatewayRecordsTest extends GatewayTest {
     @Test
     void neverChangesFormat() throws Exception {
         createStream("v", 1);
-        assertThat(new JsonObject(update("r", "").body()).getString("format")).isEqualTo("RECORDS");
+        assertThat(new JsonObject(update("r?details=true", "").body()).getString("format"))
+                .isEqualTo("RECORDS");
         assertStatus(200, update("r", "\"format\": \"RECORDS\", "));
         assertStatus(409, update("r", "\"format\": \"VALUES\", "));
         assertStatus(409, update("v", "\"format\": \"RECORDS\", "));
 
-        assertThat(get(streams() + "/r").getString("format")).isEqualTo("RECORDS");
-        assertThat(get(streams() + "/v").fieldNames()).doesNotContain("format");
+        assertThat(get(streams() + "/r?details=true").getString("format")).isEqualTo("RECORDS");
+        assertThat(get(streams() + "/v?details=true").fieldNames()).doesNotContain("format");
     }
 
     private HttpResponse<String> update(String stream, String fields) throws Exception {
