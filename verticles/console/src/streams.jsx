@@ -134,8 +134,8 @@ function Create({ scope }) {
           label="Name"
           name="streamName"
           required
-          pattern="[A-Za-z0-9.\-]+"
-          title="Letters, digits, dots and hyphens"
+          pattern="[A-Za-z0-9.\-][A-Za-z0-9._\-]*"
+          title="Letters, digits, dots, hyphens and inner underscores"
         />
         <Field
           label="Format"
@@ -186,15 +186,15 @@ function Scopes() {
           label="New scope"
           name="newScope"
           required
-          pattern="[A-Za-z0-9.\-]+"
-          title="Letters, digits, dots and hyphens"
+          pattern="[A-Za-z0-9.\-][A-Za-z0-9._\-]*"
+          title="Letters, digits, dots, hyphens and inner underscores"
         />
         <Field
           label="Combined stream"
           name="combinedStream"
           maxLength="250"
-          pattern="[A-Za-z0-9.\-]+"
-          title="Letters, digits, dots and hyphens"
+          pattern="[A-Za-z0-9.\-][A-Za-z0-9._\-]*"
+          title="Letters, digits, dots, hyphens and inner underscores"
           hint="Optional. Appends then create the scope's streams, and this one receives a copy of all their events."
         />
         <Field

@@ -115,7 +115,7 @@ public final class HeadraceClient implements AutoCloseable {
      * Creates an idempotent writer. The application assigns sequence numbers, and each number is stored only once, even
      * if the event is resent after an application restart.
      *
-     * @param producer the stable producer name within the stream; may contain letters, digits, dots and hyphens.
+     * @param producer the stable producer name within the stream; may contain letters, digits, dots, hyphens and inner underscores.
      *     The stream keeps its number indefinitely. A leading underscore makes it ephemeral: such a name must not be used
      *     more than 14 days after its first use, because duplicates may then go undetected. Its writers open faster, but need not
      *     fence each other, so they must all give the same number to the same event

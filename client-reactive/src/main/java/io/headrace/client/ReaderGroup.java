@@ -58,7 +58,7 @@ public final class ReaderGroup {
     /**
      * Creates a reader that joins the group on subscription.
      *
-     * @param reader the reader name, unique within the group; may contain letters, digits, dots and hyphens
+     * @param reader the reader name, unique within the group; may contain letters, digits, dots, hyphens and inner underscores
      * @throws IllegalArgumentException if the name is invalid
      */
     public <T> GroupReader<T> reader(String reader, Serializer<T> serializer) {

@@ -31,7 +31,7 @@ public final class ReaderGroups {
      * at every start, also after the group has been reset. If one retention mode is {@code NONE} and the other
      * {@code BY_CHECKPOINT}, the group keeps its mode, and a warning is logged.
      *
-     * @param name the group name; may contain letters, digits, dots and hyphens
+     * @param name the group name; may contain letters, digits, dots, hyphens and inner underscores
      * @throws IllegalArgumentException if the name is invalid
      */
     public Single<Boolean> create(String name, ReaderGroupConfiguration settings) {

@@ -8,8 +8,8 @@ import io.headrace.codecs.name.Names;
  * The qualified name of a stream.
  *
  * @param scope the scope (namespace) that contains the stream
- * @param name the stream name, unique within the scope: up to {@value Names#MAX_USER_NAME} letters, digits, dots and
- *     hyphens. A leading underscore is reserved for internal streams.
+ * @param name the stream name, unique within the scope: up to {@value Names#MAX_USER_NAME} letters, digits, dots,
+ *     hyphens and underscores. A leading underscore and the suffix {@code _kvtable} are reserved.
  */
 public record StreamName(String scope, String name) {
 

@@ -8,8 +8,8 @@ import io.headrace.codecs.name.Names;
  * The qualified name of a key-value table.
  *
  * @param scope the scope (namespace) that contains the table
- * @param name the table name, unique among the scope's tables: up to {@value Names#MAX_USER_NAME} letters, digits, dots
- *     and hyphens
+ * @param name the table name, unique among the scope's tables: up to {@value Names#MAX_USER_NAME} letters, digits, dots,
+ *     hyphens and inner underscores
  */
 public record TableName(String scope, String name) {
 

@@ -54,8 +54,8 @@ public final class WriterOptions {
     }
 
     /**
-     * Returns the name that identifies the writer in {@link EventWriter#noteTime}; may contain letters, digits, dots
-     * and hyphens.
+     * Returns the name that identifies the writer in {@link EventWriter#noteTime}; may contain letters, digits, dots,
+     * hyphens and inner underscores.
      */
     public String name() {
         return name;
@@ -108,7 +108,7 @@ public final class WriterOptions {
                 UUID.randomUUID().toString(), 16 << 20, Duration.ofMinutes(1), Duration.ofMinutes(2), false, null);
     }
 
-    /** Returns a copy with the given writer name, which may contain letters, digits, dots and hyphens. */
+    /** Returns a copy with the given writer name, which may contain letters, digits, dots, hyphens and inner underscores. */
     public WriterOptions withName(String newName) {
         return new WriterOptions(newName, maxBytesInFlight, deadline, lease, stopOnFailure, creator);
     }

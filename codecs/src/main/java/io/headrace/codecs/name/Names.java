@@ -25,7 +25,8 @@ public final class Names {
 
     /** Describes the naming rule, for use in error messages. */
     public static String describeRule(int maxCharacters) {
-        return "use at most " + maxCharacters + " letters, digits, dots and hyphens; \".\" and \"..\" are not allowed";
+        return "use at most " + maxCharacters + " letters, digits, dots, hyphens and underscores; \".\", \"..\","
+                + " a leading underscore and the suffix " + TABLE_SUFFIX + " are not allowed";
     }
 
     /** Returns whether the name is valid for a user-defined stream, table, reader group, reader or writer. */
@@ -47,7 +48,9 @@ public final class Names {
         }
         // The mark stream of an internal stream has two prefixes.
         int prefix = name.startsWith(MARK + "_") ? MARK.length() + 1 : 1;
-        return isValidFrom(name, prefix);
+        String last = name.substring(prefix - 1);
+        // A user's name follows the last prefix, and cannot start with an underscore.
+        return isValidFrom(last, 1) && !last.startsWith(READER_GROUP + "_") && !last.startsWith(MARK + "_");
     }
 
     /** Returns whether the name is valid for a user-defined or internal stream. */
@@ -94,18 +97,22 @@ public final class Names {
     }
 
     /**
-     * Returns whether the substring starting at {@code from} consists of one or more letters, digits, dots and hyphens.
-     * Rejects "." and "..", which have a special meaning in paths.
+     * Returns whether the substring starting at {@code from} consists of one or more letters, digits, dots, hyphens and
+     * underscores. Rejects "." and "..", which have a special meaning in paths, and the forms of internal and table streams.
      */
     private static boolean isValidFrom(String name, int from) {
         for (int i = from; i < name.length(); i++) {
             char c = name.charAt(i);
             boolean letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-            if (!letter && !(c >= '0' && c <= '9') && c != '.' && c != '-') {
+            if (!letter && !(c >= '0' && c <= '9') && c != '.' && c != '-' && c != '_') {
                 return false;
             }
         }
         String rest = name.substring(from);
-        return !rest.isEmpty() && !rest.equals(".") && !rest.equals("..");
+        return !rest.isEmpty()
+                && !rest.equals(".")
+                && !rest.equals("..")
+                && !rest.startsWith("_")
+                && !isTableStream(rest);
     }
 }

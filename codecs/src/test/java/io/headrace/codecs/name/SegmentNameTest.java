@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.BitSet;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,18 +132,34 @@ class SegmentNameTest {
     }
 
     @Test
+    void allowsUnderscoresThatMakeNoReservedName() {
+        for (String name :
+                List.of("db.public.order_items", "a_", "a__b", "a_RGb", "a_MARKb", "a_kvtable2", "kvtable")) {
+            assertThat(Names.isUserName(name)).as(name).isTrue();
+            assertThat(Names.isScopeName(name)).as(name).isTrue();
+            assertThat(Names.isEphemeralProducer(name)).as(name).isFalse();
+            String state = Names.readerGroupStream(name);
+            assertThat(List.of(state, Names.markStream(name), Names.markStream(state)))
+                    .allMatch(Names::isInternalName)
+                    .noneMatch(Names::isTableStream);
+        }
+        assertThat(List.of("a_kvtable", "_RGa_kvtable", "_MARKa_kvtable", "__a", "_RG_a", "_MARK__a", "_MARK_RG_a"))
+                .noneMatch(Names::isStreamName);
+    }
+
+    @Test
     void validatesUserDefinedNames() {
         assertThat(Names.isUserName("a.B-9")).isTrue();
         assertThat(Names.isUserName("a".repeat(250))).isTrue();
         assertThat(Names.isUserName("a".repeat(251))).isFalse();
         assertThat(Names.isUserName("...")).isTrue();
         assertThat(Names.isUserName(".a")).isTrue();
-        for (String bad : new String[] {"", "_a", "a b", "a_b", "a/b", "é", "a#", ".", ".."}) {
+        for (String bad : new String[] {"", "_a", "a b", "a_kvtable", "a/b", "é", "a#", ".", ".."}) {
             assertThat(Names.isUserName(bad)).as(bad).isFalse();
         }
         assertThat(Names.isScopeName("_abc")).isTrue();
         assertThat(Names.isScopeName("_")).isFalse();
-        assertThat(Names.isScopeName("a_b")).isFalse();
+        assertThat(Names.isScopeName("__a")).isFalse();
         assertThat(Names.isScopeName("..")).isFalse();
         assertThat(Names.isScopeName("a".repeat(255))).isTrue();
         assertThat(Names.isScopeName("a".repeat(256))).isFalse();
@@ -157,7 +174,6 @@ class SegmentNameTest {
         assertThat(Names.isMarkStream(mark)).isTrue();
         assertThat(Names.isReaderGroupStream("_RGg")).isTrue();
         assertThat(Names.isInternalName("_requeststream")).isTrue();
-        assertThat(Names.isInternalName("_a_b")).isFalse();
         assertThat(Names.isInternalName("a")).isFalse();
         assertThat(Names.isInternalName("_" + "a".repeat(255))).isFalse();
         assertThat(Names.tableStream("kvt")).isEqualTo("kvt_kvtable");

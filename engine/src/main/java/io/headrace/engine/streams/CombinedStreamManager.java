@@ -66,7 +66,7 @@ final class CombinedStreamManager {
     static @Nullable String findProblem(CombinedStream requested, ScopeConfiguration settings) {
         StreamConfiguration sources = settings.createOnAppend();
         if (!Names.isUserName(requested.name())) {
-            return "the name of the combined stream must consist of up to 250 letters, digits, dots and hyphens";
+            return "invalid name of the combined stream: " + Names.describeRule(Names.MAX_USER_NAME);
         } else if (requested.segments() < 1 || requested.segments() > CombinedStream.MAX_SEGMENTS) {
             return "the combined stream must have 1 to " + CombinedStream.MAX_SEGMENTS + " segments, got "
                     + requested.segments();

@@ -48,7 +48,7 @@ final class KeyValueTableLifecycle implements Workflow {
             c.reply(replyTo, CreateTableStatus.INVALID_TABLE_NAME);
         } else if (scope == null || scope.row.removing()) {
             c.reply(replyTo, CreateTableStatus.SCOPE_NOT_FOUND);
-        } else {
+        } else if (!c.rejectIfNameNeedsUpgrade(command.table(), replyTo)) {
             create(scope, command, replyTo, c);
         }
     }

@@ -57,6 +57,9 @@ final class ReaderGroupLifecycle implements Workflow {
         Subject subject = new Subject.OfGroup(command.scope(), command.group());
         GroupRow group = scope.groups.get(command.group());
         if (group == null) {
+            if (c.rejectIfNameNeedsUpgrade(command.group(), replyTo)) {
+                return;
+            }
             UUID id = command.configuration().id();
             if (id.equals(ReaderGroupConfiguration.NO_ID)) {
                 id = new UUID(c.turn().random().nextLong(), c.turn().random().nextLong());
@@ -118,7 +121,7 @@ final class ReaderGroupLifecycle implements Workflow {
             c.reply(replyTo, created(group));
         } else if (!c.quota().allowsCreation(command.scope())) {
             c.failQuotaExceeded(replyTo);
-        } else {
+        } else if (!c.rejectIfNameNeedsUpgrade(command.group(), replyTo)) {
             // The update workflow subscribes the group without touching its state stream.
             c.put(next);
             c.enqueue(subject, command, replyTo);

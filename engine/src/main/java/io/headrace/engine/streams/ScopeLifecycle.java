@@ -91,7 +91,7 @@ final class ScopeLifecycle implements Workflow {
             c.reply(replyTo, CreateScopeStatus.SCOPE_EXISTS);
         } else if (!c.quota().allowsCreation(command.scope())) {
             c.failQuotaExceeded(replyTo);
-        } else {
+        } else if (!c.rejectIfNameNeedsUpgrade(command.scope(), replyTo)) {
             c.put(new ScopeRow(command.scope(), randomId(c), c.now(), false));
             c.reply(replyTo, CreateScopeStatus.SUCCESS);
         }

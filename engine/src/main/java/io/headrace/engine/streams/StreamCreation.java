@@ -56,12 +56,14 @@ final class StreamCreation implements Workflow {
         }
     }
 
-    /** Returns whether a scope has room for a new stream. If not, sends the rejection. */
+    /** Returns whether a new stream may be created. If not, sends the rejection. */
     static boolean checkLimits(
             ScopeData scope, StreamName name, ReplyTo<? super StreamReply> replyTo, StreamsContext c) {
         long limit = scope.configuration().maxStreams();
         Optional<String> shortage = c.diskShortage();
-        if (name.isUserStream() && limit > 0 && scope.userStreams >= limit) {
+        if (c.rejectIfNameNeedsUpgrade(name.withoutMark().stream(), replyTo)) {
+            return false;
+        } else if (name.isUserStream() && limit > 0 && scope.userStreams >= limit) {
             c.fail(
                     replyTo,
                     StreamReply.Code.FAILED_PRECONDITION,

@@ -109,6 +109,22 @@ final class StreamsContext {
         reply(replyTo, quota.rejection(now()));
     }
 
+    /**
+     * Rejects a creation that nodes of version 0.4.0 could not serve or list, and returns whether it did.
+     *
+     * @param name a name with at most one internal prefix
+     */
+    boolean rejectIfNameNeedsUpgrade(String name, ReplyTo<? super StreamReply> replyTo) {
+        if (name.lastIndexOf('_') <= 0 || isUpgraded()) {
+            return false;
+        }
+        fail(
+                replyTo,
+                Code.FAILED_PRECONDITION,
+                "the underscore in the name " + name + " requires version 0.5.0 on all nodes; finish the upgrade");
+        return true;
+    }
+
     /** Parks a caller until {@link #notifyWaiters} is called for the event. */
     void park(Subject subject, WaiterRegistry.Event event, ReplyTo<? super StreamReply> replyTo) {
         waiters.park(subject, event, replyTo, turn);

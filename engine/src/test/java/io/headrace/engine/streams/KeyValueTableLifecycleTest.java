@@ -108,7 +108,7 @@ class KeyValueTableLifecycleTest {
 
     @Test
     void validatesTableNames() {
-        for (String name : List.of("_t", "a_b", "a b", "", "é", "x".repeat(251))) {
+        for (String name : List.of("_t", "a_kvtable", "a b", "", "é", "x".repeat(251))) {
             assertThat(rig.execute(createTable(name))).isEqualTo(CreateTableStatus.INVALID_TABLE_NAME);
         }
         for (String name : List.of("a.b-c1", "x".repeat(250))) {

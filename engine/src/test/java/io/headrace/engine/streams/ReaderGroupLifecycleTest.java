@@ -66,7 +66,7 @@ class ReaderGroupLifecycleTest {
         ReaderGroupConfiguration stored = configuration(0, S);
         assertThat(create(rig, "g", stored)).isEqualTo(new ReaderGroupCreated(CreateReaderGroupStatus.SUCCESS, stored));
         assertThat(create(rig, "g", configuration(1, S, B)).configuration()).isEqualTo(stored);
-        assertThat(create(rig, "b_g", stored).status()).isEqualTo(CreateReaderGroupStatus.INVALID_RG_NAME);
+        assertThat(create(rig, "b_kvtable", stored).status()).isEqualTo(CreateReaderGroupStatus.INVALID_RG_NAME);
         assertThat(create(rig, "_g", stored).status()).isEqualTo(CreateReaderGroupStatus.INVALID_RG_NAME);
         assertThat(rig.execute(new StreamCommand.CreateReaderGroup("none", "g", stored)))
                 .isEqualTo(new ReaderGroupCreated(CreateReaderGroupStatus.SCOPE_NOT_FOUND, null));

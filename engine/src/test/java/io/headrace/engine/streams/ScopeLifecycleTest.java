@@ -21,6 +21,7 @@ import io.headrace.engine.streams.api.StreamReply.Exists;
 import io.headrace.engine.streams.api.StreamReply.ListStatus;
 import io.headrace.engine.streams.api.StreamReply.NamePage;
 import io.headrace.engine.streams.api.StreamsOptions;
+import io.headrace.engine.streams.api.TableConfiguration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -48,9 +49,32 @@ class ScopeLifecycleTest {
     }
 
     @Test
+    void createsNamesWithUnderscoresOnlyAfterUpgrade() {
+        StreamsHarness rig = withStream(1);
+        StreamConfiguration settings = fixed(1);
+        ReaderGroupConfiguration group = ReaderGroupConfiguration.forStreams(new UUID(1, 2), 0, S);
+        List<StreamCommand> commands = List.of(
+                new StreamCommand.CreateScope("a_b"),
+                new StreamCommand.CreateStream(new StreamName("s", "a_b"), settings),
+                new StreamCommand.CreateStream(new StreamName("s", "_RGc_d"), settings),
+                new StreamCommand.CreateTable("s", "a_b", new TableConfiguration(2, 4, 3, 77)),
+                new StreamCommand.CreateReaderGroup("s", "a_b", group));
+        for (StreamCommand command : commands) {
+            assertThat(rig.execute(command))
+                    .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
+                            .contains("finish the upgrade"));
+        }
+
+        rig.machine.setUpgraded(() -> true);
+        assertThat(commands)
+                .allSatisfy(
+                        command -> assertThat(rig.execute(command)).asString().contains("SUCCESS"));
+    }
+
+    @Test
     void validatesScopeNames() {
         StreamsHarness rig = new StreamsHarness();
-        for (String name : List.of("a b", "a_b", "é", "", "x".repeat(256), "__a")) {
+        for (String name : List.of("a b", "a_kvtable", "é", "", "x".repeat(256), "__a")) {
             assertThat(rig.execute(new StreamCommand.CreateScope(name)))
                     .isEqualTo(CreateScopeStatus.INVALID_SCOPE_NAME);
         }

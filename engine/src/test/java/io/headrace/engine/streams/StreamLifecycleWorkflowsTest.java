@@ -130,7 +130,7 @@ class StreamLifecycleWorkflowsTest {
     @Test
     void validatesNamesAndConfigurations() {
         StreamsHarness rig = withStream(1);
-        for (String name : List.of("", "a b", "a_b", "é", "x".repeat(251), "a/b")) {
+        for (String name : List.of("", "a b", "a_kvtable", "é", "x".repeat(251), "a/b")) {
             assertThat(rig.execute(createStream(new StreamName("s", name), 1)))
                     .as(name)
                     .isEqualTo(CreateStreamStatus.INVALID_STREAM_NAME);

@@ -338,8 +338,8 @@ final class StreamCommandsTest extends CommandTest {
         }
         assertThat(failsWithUsageError("stream")).contains("--help");
         String other = scope + "/other";
-        assertThat(failsWithUsageError("stream create " + scope + "/a_b"))
-                .contains("letters, digits, dots and hyphens");
+        assertThat(failsWithUsageError("stream create " + scope + "/a_kvtable"))
+                .contains("letters, digits, dots, hyphens and underscores");
         assertThat(failsWithUsageError("stream create --rate-bytes 10000TB " + other))
                 .contains("--rate-bytes must be");
         assertThat(failsWithUsageError("stream create --rate-events 9 --scale-factor 1 " + other))

@@ -317,7 +317,7 @@ final class BridgeApi {
                 PeerMessage.of(body.allowOnly(Set.of("group", "name"))).group();
         String name = body.textOr("name", UUID.randomUUID().toString());
         if (!Names.isUserName(name)) {
-            throw body.badField("name", "must consist of up to 250 letters, digits, dots and hyphens");
+            throw body.badField("name", "is invalid: " + Names.describeRule(Names.MAX_USER_NAME));
         }
         Single<Checkpoint> timedOut = Single.error(() -> new ProblemException(
                 504,

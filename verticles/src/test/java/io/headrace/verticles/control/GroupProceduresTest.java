@@ -65,7 +65,7 @@ final class GroupProceduresTest {
         assertThat(create(other).getConfig()).isEqualTo(GROUP);
         assertThat(create(GROUP.toBuilder().setScope("none").build()).getStatus())
                 .isEqualTo(CreateReaderGroupResponse.Status.SCOPE_NOT_FOUND);
-        for (String name : List.of("", "a b", "b_g", "é", "x".repeat(300))) {
+        for (String name : List.of("", "a b", "b_kvtable", "é", "x".repeat(300))) {
             assertThat(create(GROUP.toBuilder().setReaderGroupName(name).build())
                             .getStatus())
                     .as(name)

@@ -50,7 +50,7 @@ final class ScopeProceduresTest {
     void createsScopes() {
         assertThat(createScope(controller, SCOPE)).isEqualTo(CreateScopeStatus.Status.SUCCESS);
         assertThat(createScope(controller, SCOPE)).isEqualTo(CreateScopeStatus.Status.SCOPE_EXISTS);
-        for (String name : List.of("", "a b", "a_b", "é", "a/b", "x".repeat(256), "a\nb")) {
+        for (String name : List.of("", "a b", "a_kvtable", "é", "a/b", "x".repeat(256), "a\nb")) {
             assertThat(createScope(controller, scope(name)))
                     .as(name)
                     .isEqualTo(CreateScopeStatus.Status.INVALID_SCOPE_NAME);

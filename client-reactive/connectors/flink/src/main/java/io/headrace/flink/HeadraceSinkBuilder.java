@@ -145,7 +145,7 @@ public final class HeadraceSinkBuilder<T> {
      * sinks, because a starting sink aborts transactions left under the same name. By default, the name is derived from
      * the job and operator IDs.
      *
-     * @param sinkName up to 200 letters, digits, dots and hyphens
+     * @param sinkName up to 200 letters, digits, dots, hyphens and inner underscores
      */
     public HeadraceSinkBuilder<T> name(String sinkName) {
         this.name = sinkName;

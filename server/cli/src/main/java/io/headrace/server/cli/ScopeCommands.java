@@ -36,7 +36,9 @@ final class ScopeCommands {
     @Command(name = "create", description = "Creates a scope.")
     static void create(
             @Mixin ServerOptions connection,
-            @Parameters(paramLabel = "SCOPE", description = "Scope name: letters, digits, dots and hyphens.")
+            @Parameters(
+                            paramLabel = "SCOPE",
+                            description = "Scope name: letters, digits, dots, hyphens and inner underscores.")
                     String scope,
             @Option(names = "--if-absent", description = "Does nothing if the scope already exists.") boolean ifAbsent)
             throws InterruptedException {

@@ -283,7 +283,7 @@ public final class PeerMessage {
     public String reader() {
         String name = body.has("reader") ? body.text("reader") : null;
         if (name != null && !Names.isUserName(name)) {
-            throw body.badField("reader", "must consist of up to 250 letters, digits, dots and hyphens");
+            throw body.badField("reader", "is invalid: " + Names.describeRule(Names.MAX_USER_NAME));
         }
         return name;
     }
