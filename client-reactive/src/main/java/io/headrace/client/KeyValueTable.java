@@ -16,9 +16,9 @@ import java.util.Optional;
  * A key-value table. Reads return the latest value written by any client. Thread-safe; the order of concurrent updates
  * is unspecified.
  *
- * <p>Updates are retried after a connection loss, so an unconditional update may be applied twice. A conditional update
- * whose first attempt may have succeeded fails with {@link UnavailableException}. A {@link ConflictException} therefore
- * always means that the table was not modified.
+ * <p>Updates are retried after a connection loss, so an unconditional update may be applied twice, and overwrite
+ * an update that another client made in between. A conditional update whose first attempt may have succeeded fails with
+ * {@link UnavailableException}. A {@link ConflictException} therefore always means that the table was not modified.
  *
  * <p>Operations fail with {@link NotFoundException} if the table does not exist, or with
  * {@link IllegalArgumentException} if a key does not have the configured length or a serialized value exceeds 1,016

@@ -110,8 +110,8 @@ public final class RevisionedStream<T> {
     }
 
     /**
-     * Atomically sets the mark if it has the expected value. Emits false otherwise, which can also happen when a
-     * successful request is retried after a connection loss.
+     * Atomically sets the mark if it has the expected value. Otherwise emits false, which means that this call changed
+     * nothing. Fails with {@link UnavailableException} if a lost response leaves the outcome unknown.
      *
      * @param expected the expected mark, or empty to expect no mark
      * @param next the new mark, or empty to clear it

@@ -61,16 +61,40 @@ public final class SegmentOperations {
                 .map(SegmentAttribute::value);
     }
 
-    /** Compares and sets a segment attribute. Completes with false if the current value is not {@code expected}. */
+    /**
+     * Compares and sets a segment attribute. Completes with false if the current value is not {@code expected}, even if an
+     * attempt whose response was lost has changed it.
+     */
     public static Future<Boolean> updateAttribute(
             LoopResources resources, String segment, UUID attribute, long value, long expected) {
+        return compareAndSet(resources, segment, attribute, value, expected)
+                .map(outcome -> outcome == UpdateOutcome.APPLIED);
+    }
+
+    /** The outcome of a conditional update. */
+    public enum UpdateOutcome {
+        APPLIED,
+        REJECTED,
+        /** A retry was rejected, possibly because an earlier attempt was applied. */
+        UNKNOWN
+    }
+
+    /** Like {@link #updateAttribute}, but tells a rejection from an unknown outcome. */
+    public static Future<UpdateOutcome> compareAndSet(
+            LoopResources resources, String segment, UUID attribute, long value, long expected) {
+        int[] attempts = new int[1];
         return resources
                 .stores()
-                .call(
-                        segment,
-                        SegmentAttributeUpdated.class,
-                        (id, token) -> new UpdateSegmentAttribute(id, segment, attribute, value, expected, token))
-                .map(SegmentAttributeUpdated::success);
+                .call(segment, SegmentAttributeUpdated.class, (id, token) -> {
+                    attempts[0]++;
+                    return new UpdateSegmentAttribute(id, segment, attribute, value, expected, token);
+                })
+                .map(reply -> {
+                    if (reply.success()) {
+                        return UpdateOutcome.APPLIED;
+                    }
+                    return attempts[0] > 1 ? UpdateOutcome.UNKNOWN : UpdateOutcome.REJECTED;
+                });
     }
 
     /** Deletes all bytes before {@code offset}. Idempotent. */

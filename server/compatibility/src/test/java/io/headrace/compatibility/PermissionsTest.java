@@ -364,6 +364,19 @@ class PermissionsTest extends SecuredServerTestBase {
             assertThat(table.get(key).join().getValue()).isEqualTo(ByteBuffer.wrap(new byte[] {2}));
             assertThat(table.iterator().all().entries().getNext().join().getItems())
                     .hasSize(1);
+            assertThat(table.exists(key).join()).isTrue();
+        }
+        String reader = uniqueName("reader");
+        server.putUser(reader, "prn::/scope:" + scope + "/key-value-table:k,READ");
+        try (KeyValueTableFactory factory = KeyValueTableFactory.withScope(scope, server.configFor(reader));
+                KeyValueTable table = factory.forKeyValueTable(
+                        "k",
+                        KeyValueTableClientConfiguration.builder()
+                                .retryAttempts(1)
+                                .build())) {
+            assertThat(table.get(key).join()).isNotNull();
+            // The client sends this as a conditional removal.
+            assertThatThrownBy(() -> table.exists(key).join()).hasMessageContaining("AuthTokenCheckFailed");
         }
         String streamUser = uniqueName("streams");
         server.putUser(streamUser, streamResource(scope, "k") + ",READ_UPDATE");

@@ -39,6 +39,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("Watermarks")
 class WatermarkTest {
@@ -80,6 +81,27 @@ class WatermarkTest {
         client.write("a", sizedEvent("3", 30));
         assertThat(next(reader)).isEqualTo(sizedEvent("3", 30));
         assertThat(awaitLowerBound(client, reader, 300).getUpperTimeBound()).isNull();
+    }
+
+    /** The client reports the offset from its last ordinary acknowledgement. */
+    @Test
+    void omitsLargeEventFromNotedPositionUntilNextSmallEvent(Client client) {
+        createStream(client, 1, 600_000);
+        MarkStreamReader marks = new MarkStreamReader(client);
+        EventStreamWriter<String> writer = client.writer(
+                "a", EventWriterConfig.builder().enableLargeEvents(true).build());
+        writer.writeEvent("k", sizedEvent("1", 30)).join();
+        writer.writeEvent("k", "x".repeat(9 << 20)).join();
+        writer.flush();
+
+        writer.noteTime(1);
+        marks.await(all -> all.size() == 1);
+        assertThat(marks.all().get(0).getStreamCut().values()).containsExactly(30L);
+
+        writer.writeEvent("k", sizedEvent("2", 30)).join();
+        writer.noteTime(2);
+        marks.await(all -> all.size() == 2);
+        assertThat(marks.all().get(1).getStreamCut().values()).containsExactly(30L + 8 + (9 << 20) + 30);
     }
 
     /** Creates a reader that starts at the watermark's stream cut. */

@@ -7,8 +7,10 @@ import io.headrace.client.SealedException;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.client.TruncatedException;
+import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.SegmentOperations;
+import io.headrace.client.internal.SegmentOperations.UpdateOutcome;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.codecs.wire.AttributeLifetime;
@@ -181,13 +183,17 @@ public final class RevisionLog {
 
     /**
      * Compares and sets the mark. {@code expected} may be {@link #NO_MARK}. Completes with false if the current mark
-     * differs.
+     * differs, and fails with {@link UnavailableException} if this call may have changed it.
      */
     public Future<Boolean> compareAndSetMark(long expected, long next) {
-        return compareAndSetAttribute(MARK, expected, next);
+        return withSegment(name -> SegmentOperations.compareAndSet(resources, name, MARK, next, expected))
+                .compose(outcome -> outcome == UpdateOutcome.UNKNOWN
+                        ? Future.failedFuture(new UnavailableException("no response to an update of the mark of stream "
+                                + stream + "; read the mark to see whether it was set"))
+                        : Future.succeededFuture(outcome == UpdateOutcome.APPLIED));
     }
 
-    /** Like {@link #compareAndSetMark}, for any attribute. */
+    /** See {@link SegmentOperations#updateAttribute}. */
     public Future<Boolean> compareAndSetAttribute(UUID id, long expected, long next) {
         return withSegment(name -> SegmentOperations.updateAttribute(resources, name, id, next, expected));
     }

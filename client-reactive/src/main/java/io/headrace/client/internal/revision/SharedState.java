@@ -271,7 +271,7 @@ public final class SharedState<S, U> {
         if (before.isPresent() && before.getAsLong() >= next) {
             return Future.succeededFuture();
         }
-        return log.compareAndSetMark(before.orElse(RevisionLog.NO_MARK), next)
+        return log.compareAndSetAttribute(RevisionLog.MARK, before.orElse(RevisionLog.NO_MARK), next)
                 .compose(moved ->
                         moved && before.isPresent() ? log.truncate(before.getAsLong()) : Future.succeededFuture());
     }

@@ -7,6 +7,7 @@ import io.headrace.client.SealedException;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.ClientErrors;
 import io.headrace.client.internal.LoopResources;
+import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.wire.StoreConnection;
 import io.headrace.codecs.wire.AppendBlockEncoder;
 import io.headrace.codecs.wire.AppendCommand.AppendBlockEnd;
@@ -134,6 +135,12 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     /** The segment length at a time when none of the pending events was stored. */
     private long observedLength;
 
+    /** Whether the last durable event lies beyond {@link #writeOffset}, because its acknowledgement was lost. */
+    private boolean isEndUnknown;
+
+    /** The greatest segment length that {@link #durableEnd} has fetched, or -1. */
+    private long fetchedLength = -1;
+
     /** Whether the segment was deleted while the outcome of a large event was unknown. */
     private boolean isLargeInDoubt;
 
@@ -153,8 +160,23 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
     }
 
     /** Returns the segment length from the last acknowledgement, or -1 if none was received. */
-    long writeOffset() {
+    private long writeOffset() {
         return Math.max(appender.writeOffset(), largeOffset);
+    }
+
+    /** Completes with an offset after all durable events of this writer, or -1 if it has none. Never decreases. */
+    Future<Long> durableEnd() {
+        Future<Long> length = isEndUnknown
+                ? SegmentOperations.info(resources, segment)
+                        .map(info -> info.writeOffset())
+                        .recover(cause -> cause instanceof NotFoundException
+                                ? Future.succeededFuture(-1L)
+                                : Future.failedFuture(cause))
+                : Future.succeededFuture(-1L);
+        return length.map(fetched -> {
+            fetchedLength = Math.max(fetchedLength, fetched);
+            return Math.max(fetchedLength, writeOffset());
+        });
     }
 
     public void add(PendingEvent event) {
@@ -258,6 +280,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         boolean needsPointers =
                 appender.anyInFlight(Block::needsPointers) || unsent.stream().anyMatch(PendingEvent::needsPointer);
         int attempt = appender.attempt();
+        isEndUnknown |= !appender.sentUpTo(lastNumber).isEmpty();
         return owner.onSetUp(lastNumber).compose(accepted -> {
             if (attempt == appender.attempt() && isOvertaken(lastNumber)) {
                 UnavailableException cause =
@@ -308,6 +331,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
 
     @Override
     public void onAcknowledged(long lastNumber, long length) {
+        isEndUnknown = false;
         List<Block> blocks = appender.sentUpTo(lastNumber);
         long bytes = 0;
         for (Block block : blocks) {
@@ -380,6 +404,7 @@ public final class SegmentWriter implements SegmentAppender.Handler<SegmentWrite
         largeAppender = null;
         event.onLocated(segment, length < 0 ? AppendLocator.UNKNOWN_OFFSET : length - event.storedBytes());
         largeOffset = Math.max(largeOffset, length);
+        isEndUnknown = length < 0;
         unsentBytes -= event.storedBytes();
         unsent.remove();
         owner.onDurable(List.of(event));

@@ -203,8 +203,16 @@ public final class StreamWriter implements SegmentWriter.Owner {
     public Completable noteTime(long millis) {
         return loop.completable(() -> segments().compose(routes -> {
             Map<Long, Long> position = new HashMap<>();
-            routes.values().forEach(writer -> position.put(writer.segmentId(), writer.writeOffset()));
-            return resources.streams().noteTime(stream, options.name(), millis, position);
+            List<Future<Long>> ends = new ArrayList<>();
+            for (SegmentWriter writer : routes.values()) {
+                ends.add(writer.durableEnd().andThen(end -> {
+                    if (end.succeeded()) {
+                        position.put(writer.segmentId(), end.result());
+                    }
+                }));
+            }
+            return Future.all(ends)
+                    .compose(all -> resources.streams().noteTime(stream, options.name(), millis, position));
         }));
     }
 

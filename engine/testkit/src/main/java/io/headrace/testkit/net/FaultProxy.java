@@ -13,6 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -27,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -68,6 +70,7 @@ public final class FaultProxy implements AutoCloseable {
     private final Set<Direction> held = EnumSet.noneOf(Direction.class);
     private final Map<Direction, Duration> delays = new EnumMap<>(Direction.class);
     private Supplier<Interceptor> interceptors = () -> FaultProxy::passThrough;
+    private final List<Predicate<byte[]>> responsesToLose = new ArrayList<>();
     private long connectRetries;
     private boolean rejecting;
     private int accepted;
@@ -165,6 +168,20 @@ public final class FaultProxy implements AutoCloseable {
     /** Returns the number of bytes discarded on blackholed connections. */
     public long discardedBytes() {
         return discarded.get();
+    }
+
+    /** Closes a connection instead of forwarding the next bytes from the server that match. */
+    public synchronized void loseResponse(Predicate<byte[]> response) {
+        responsesToLose.add(response);
+    }
+
+    /** Returns whether each call of {@link #loseResponse} has taken effect. */
+    public synchronized boolean hasLostResponses() {
+        return responsesToLose.isEmpty();
+    }
+
+    private synchronized boolean isLost(Direction direction, byte[] bytes) {
+        return direction == Direction.TO_CLIENT && responsesToLose.removeIf(response -> response.test(bytes));
     }
 
     /** Closes the current connections but keeps accepting new ones. */
@@ -376,7 +393,8 @@ public final class FaultProxy implements AutoCloseable {
             try {
                 if (connection.blackholed) {
                     discarded.addAndGet(bytes.length);
-                } else if (!connection.interceptor.forward(direction, bytes, sink.getOutputStream())) {
+                } else if (isLost(direction, bytes)
+                        || !connection.interceptor.forward(direction, bytes, sink.getOutputStream())) {
                     connection.close();
                 }
             } catch (IOException e) {

@@ -9,17 +9,30 @@ import io.headrace.client.Administration;
 import io.headrace.client.ByteStreamWriter;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.Event;
+import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
 import io.headrace.client.GroupReader;
 import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
+import io.headrace.client.KeyValueTable;
 import io.headrace.client.ReaderGroupConfiguration;
+import io.headrace.client.Revision;
+import io.headrace.client.RevisionedStream;
+import io.headrace.client.Serializer;
 import io.headrace.client.Serializers;
+import io.headrace.client.StateModel;
+import io.headrace.client.StateSynchronizer;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamCut;
 import io.headrace.client.StreamFormat;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableEntry;
+import io.headrace.client.TableKeySerializer;
+import io.headrace.client.TableName;
+import io.headrace.client.TableVersion;
+import io.headrace.client.Transaction;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.WriterOptions;
 import io.headrace.codecs.name.SegmentName;
@@ -27,6 +40,7 @@ import io.headrace.server.SubscriberAwaiter;
 import io.headrace.server.TestServer;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,9 +48,12 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +67,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests recovery from connections that are reset mid-transfer while the server keeps running and retains its state. */
 @Tag("long")
@@ -68,6 +86,11 @@ final class ReconnectTest {
 
     /** The wire type of the merge response. */
     private static final int SEGMENTS_MERGED = 59;
+
+    // The wire types of the responses to other updates.
+    private static final int SEGMENT_ATTRIBUTE_UPDATED = 37;
+    private static final int TABLE_ENTRIES_UPDATED = 75;
+    private static final int TABLE_KEYS_REMOVED = 77;
 
     @TempDir
     static Path data;
@@ -98,6 +121,7 @@ final class ReconnectTest {
     @BeforeEach
     void resetProxy() {
         proxy.scheduleDisconnects(0, 1);
+        proxy.dropNext();
         proxy.unblock();
     }
 
@@ -334,5 +358,194 @@ final class ReconnectTest {
 
         assertThat(proxy.hasDropped()).isTrue();
         assertThat(client.administration().tail(stream).blockingGet()).isEqualTo(end);
+    }
+
+    @Test
+    void storesEventsOnceAfterLostResponse() {
+        StreamName stream = stream("lost-events", 1);
+        EventWriter<String> writer = client.writer(stream, Serializers.utf8());
+        EventStore<String> store = client.eventStore(Serializers.utf8());
+
+        loseResponse(DATA_APPENDED, writer.write("a")).assertComplete();
+        loseResponse(DATA_APPENDED, writer.writeBatch(records("b", "c"))).assertComplete();
+        loseResponse(DATA_APPENDED, store.append(stream, records("d", "e"))).assertComplete();
+        loseResponse(DATA_APPENDED, writer.writeAt(tail(stream), records("f"))).assertResult(tail(stream));
+        loseResponse(DATA_APPENDED, store.appendAt(tail(stream), records("g"))).assertResult(tail(stream));
+
+        assertThat(stored(stream)).containsExactly("a", "b", "c", "d", "e", "f", "g");
+    }
+
+    @Test
+    void storesTransactionOnceAfterLostResponses() {
+        StreamName stream = stream("lost-transaction", 1);
+        try (FaultyControllerProxy lossy = FaultyControllerProxy.droppingResponses(controller(), "commitTransaction");
+                HeadraceClient other = HeadraceClient.connect(lossy.address())) {
+            Transaction<String> transaction =
+                    other.writer(stream, Serializers.utf8()).begin().blockingGet();
+            loseResponse(DATA_APPENDED, transaction.write("a")).assertComplete();
+
+            TestObserver<Void> committed = transaction.commit().test();
+            eventually(() -> lossy.droppedResponses() > 0);
+            lossy.heal();
+
+            committed.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertComplete();
+            eventually(() -> transaction.status().blockingGet() == Transaction.Status.COMMITTED);
+        }
+        assertThat(stored(stream)).containsExactly("a");
+    }
+
+    @Test
+    void storesBytesOnceAfterLostResponse() {
+        ByteStreamWriter writer = client.byteWriter(stream("lost-bytes", 1));
+
+        loseResponse(DATA_APPENDED, writer.write(ByteBuffer.allocate(3)).andThen(writer.flush()))
+                .assertComplete();
+
+        assertThat(writer.tailOffset().blockingGet()).isEqualTo(3);
+    }
+
+    @Test
+    void storesRevisionsOnceAfterLostResponse() {
+        StreamName stream = stream("lost-revisions", 1);
+        RevisionedStream<String> log = client.revisionedStream(stream, Serializers.utf8());
+
+        loseResponse(DATA_APPENDED, log.write("a")).assertComplete();
+        loseResponse(DATA_APPENDED, log.writeIf(log.latest().blockingGet(), "b").toSingle())
+                .assertResult(log.latest().blockingGet());
+
+        assertThat(stored(stream)).containsExactly("a", "b");
+    }
+
+    @Test
+    void changesSharedStateOnceAfterLostResponse() {
+        StateSynchronizer<String, String> state = client.synchronizer(stream("lost-state", 1), new TextModel());
+
+        loseResponse(DATA_APPENDED, state.initialize("a")).assertResult(true);
+        loseResponse(DATA_APPENDED, state.update(text -> List.of("b"))).assertResult("ab");
+        loseResponse(DATA_APPENDED, state.append(List.of("c"))).assertComplete();
+        loseResponse(SEGMENT_ATTRIBUTE_UPDATED, state.compact()).assertComplete();
+
+        assertThat(state.fetch().blockingGet()).isEqualTo("abc");
+    }
+
+    @Test
+    void reportsUnknownOutcomeOfMarkAfterLostResponse() {
+        RevisionedStream<String> log = client.revisionedStream(stream("lost-mark", 1), Serializers.utf8());
+        Revision mark = log.latest().blockingGet();
+
+        loseResponse(SEGMENT_ATTRIBUTE_UPDATED, log.compareAndSetMark(Optional.empty(), Optional.of(mark)))
+                .assertFailure(UnavailableException.class);
+
+        assertThat(log.mark().blockingGet()).isEqualTo(mark);
+    }
+
+    @Test
+    void reportsUnknownOutcomeOfConditionalTableUpdateAfterLostResponse() {
+        KeyValueTable<String, String> table = table("conditional");
+
+        loseResponse(TABLE_ENTRIES_UPDATED, table.putIfAbsent("k", "a")).assertFailure(UnavailableException.class);
+        TableEntry<String, String> inserted = table.get("k").blockingGet();
+        assertThat(inserted.value()).isEqualTo("a");
+
+        loseResponse(TABLE_ENTRIES_UPDATED, table.putIfVersion("k", "b", inserted.version()))
+                .assertFailure(UnavailableException.class);
+        TableEntry<String, String> updated = table.get("k").blockingGet();
+        assertThat(updated.value()).isEqualTo("b");
+
+        loseResponse(TABLE_KEYS_REMOVED, table.removeIfVersion("k", updated.version()))
+                .assertFailure(UnavailableException.class);
+        assertThat(table.exists("k").blockingGet()).isFalse();
+    }
+
+    @Test
+    void repeatsUnconditionalTableUpdateAfterLostResponse() {
+        KeyValueTable<String, String> table = table("unconditional");
+        long first = table.put("k", "a").blockingGet().offset();
+        long second = table.put("k", "b").blockingGet().offset();
+
+        // Versions are offsets, so they count the updates.
+        loseResponse(TABLE_ENTRIES_UPDATED, table.put("k", "c").map(TableVersion::offset))
+                .assertResult(second + 2 * (second - first));
+        assertThat(table.get("k").blockingGet().value()).isEqualTo("c");
+
+        loseResponse(TABLE_KEYS_REMOVED, table.remove("k")).assertComplete();
+        assertThat(table.exists("k").blockingGet()).isFalse();
+    }
+
+    /** The server rejects a position before the last one of the same name, which shows what the writer reports. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 9_000_000})
+    void notesTimeAfterEventWhoseResponseWasLost(int bytes) {
+        StreamName stream = stream("lost-time-" + bytes, 1);
+        WriterOptions named = WriterOptions.defaults().withName("clock");
+        EventWriter<byte[]> earlier = client.writer(stream, Serializers.bytes(), named);
+        earlier.write(new byte[1])
+                .ignoreElement()
+                .andThen(earlier.noteTime(Instant.ofEpochSecond(1)))
+                .blockingAwait();
+        EventWriter<byte[]> writer = client.writer(stream, Serializers.bytes(), named);
+
+        // Unlike write, writeAll does not look for the event's offset.
+        loseResponse(
+                        bytes < 1_000_000 ? DATA_APPENDED : SEGMENTS_MERGED,
+                        writer.writeAll(Flowable.just(new byte[bytes]), event -> "k"))
+                .assertComplete();
+
+        writer.noteTime(Instant.ofEpochSecond(2)).blockingAwait();
+    }
+
+    /** Runs a call to its end, and resets the connection instead of delivering the first response of the given type. */
+    private static <T> TestObserver<T> loseResponse(int type, Single<T> call) {
+        proxy.dropNext(type);
+        TestObserver<T> outcome = call.test().awaitDone(HANG_SECONDS, TimeUnit.SECONDS);
+        assertThat(proxy.hasDropped()).isTrue();
+        return outcome;
+    }
+
+    private static TestObserver<Boolean> loseResponse(int type, Completable call) {
+        return loseResponse(type, call.toSingleDefault(true));
+    }
+
+    private static List<StreamRecord<String>> records(String... values) {
+        return Arrays.stream(values).map(StreamRecord::of).toList();
+    }
+
+    private static StreamCut tail(StreamName stream) {
+        return client.administration().tail(stream).blockingGet();
+    }
+
+    private static List<String> stored(StreamName stream) {
+        return client.reader(stream, Serializers.utf8())
+                .until(tail(stream))
+                .events()
+                .map(Event::value)
+                .toList()
+                .blockingGet();
+    }
+
+    private static KeyValueTable<String, String> table(String name) {
+        TableName table = new TableName(SCOPE, name);
+        client.administration()
+                .createTable(table, TableConfiguration.of(1, 1))
+                .ignoreElement()
+                .blockingAwait();
+        return client.table(table, TableKeySerializer.text(), Serializers.utf8());
+    }
+
+    private static final class TextModel implements StateModel<String, String> {
+        @Override
+        public String apply(String state, String change) {
+            return state + change;
+        }
+
+        @Override
+        public Serializer<String> states() {
+            return Serializers.utf8();
+        }
+
+        @Override
+        public Serializer<String> changes() {
+            return Serializers.utf8();
+        }
     }
 }

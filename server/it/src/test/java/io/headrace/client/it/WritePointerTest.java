@@ -248,6 +248,7 @@ final class WritePointerTest {
         List<WriteResult> batch = writer.writeBatch(1, List.of(StreamRecord.of("a"), StreamRecord.of("b")))
                 .blockingGet();
 
+        assertThat(proxy.hasDropped()).isTrue();
         assertThat(batch.get(0).pointer()).isEmpty();
         assertPointers(
                 stream,

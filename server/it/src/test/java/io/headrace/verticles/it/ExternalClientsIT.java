@@ -6,20 +6,31 @@ import static io.headrace.testkit.runner.Prerequisites.missingProgram;
 import static io.headrace.testkit.runner.Prerequisites.requireProgram;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.EventWriter;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyValueTable;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.TableConfiguration;
+import io.headrace.client.TableKeySerializer;
+import io.headrace.client.TableName;
 import io.headrace.server.TestServer;
 import io.headrace.testkit.net.FaultProxy;
 import io.reactivex.rxjava3.core.Flowable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -142,6 +153,143 @@ final class ExternalClientsIT {
         try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
             assertThat(program.awaitOutput().lines()).contains("passed");
         }
+    }
+
+    @Test
+    void repeatsOnlyNumberedWritesOfJavaScriptClientAfterLostResponse() throws Exception {
+        KeyValueTable<String, String> table = table();
+        client.administration()
+                .createStream(stream("entity"), StreamConfiguration.fixed(1))
+                .ignoreElement()
+                .blockingAwait();
+
+        assertThat(loseResponseInNode("published", "client.producer(scope + '/plain').publish('a')"))
+                .isEqualTo("resolved");
+        assertThat(stored("plain")).containsExactly("a");
+        assertThat(loseResponseInNode("published", "client.append(scope + '/entity', ['a'], { expected: 'new' })"))
+                .isEqualTo("status 0");
+        assertThat(stored("entity")).containsExactly("a");
+
+        assertThat(loseResponseInNode("HTTP/1.1 2", "table.put('k', 'a', { ifAbsent: true })"))
+                .isEqualTo("status 0");
+        assertThat(table.get("k").blockingGet().value()).isEqualTo("a");
+        assertThat(loseResponseInNode("HTTP/1.1 2", "table.put('k', 'b')")).isEqualTo("status 0");
+        assertThat(table.get("k").blockingGet().value()).isEqualTo("b");
+        assertThat(loseResponseInNode("HTTP/1.1 2", "table.remove('k')")).isEqualTo("status 0");
+        assertThat(table.exists("k").blockingGet()).isFalse();
+    }
+
+    /** Returns the outcome of a call whose first response with the given text is lost. */
+    private String loseResponseInNode(String response, String call) throws Exception {
+        forwarder.loseResponse(bytes -> text(bytes).contains(response));
+        List<String> command = ExternalProgram.nodeCommand(temporary);
+        command.addAll(List.of(
+                "--no-warnings",
+                "--input-type=module",
+                "--eval",
+                "console.log(await " + script(call) + "); process.exit()"));
+        try (ExternalProgram program = ExternalProgram.start(temporary, command)) {
+            String outcome = program.awaitOutput().strip();
+            assertThat(forwarder.hasLostResponses()).as(outcome).isTrue();
+            return outcome;
+        }
+    }
+
+    /** Returns an expression for the outcome of a call of the JavaScript client through the proxy. */
+    private String script(String call) {
+        return """
+                (async (gateway, proxy, scope) => {
+                  const source = await (await fetch(gateway + '/v1/client.js')).text()
+                  const { HeadraceClient } = await import('data:text/javascript,' + encodeURIComponent(source))
+                  const client = new HeadraceClient(proxy)
+                  const table = client.table(scope + '/t')
+                  return %s.then(() => 'resolved', error => 'status ' + error.status)
+                })('%s', 'http://%s', '%s')""".formatted(
+                        call, server.http().resolve("/").toString().replaceAll("/$", ""), forwarder.address(), scope);
+    }
+
+    /** Chromium repeats any request if a connection that it has used before closes without a response. */
+    @Test
+    void receivesRequestTwiceFromBrowserAfterLostResponse() throws Exception {
+        Optional<Path> browser = ExternalProgram.findBrowser();
+        requireProgram(browser.isPresent(), "neither Chromium nor Chrome is on the PATH");
+        KeyValueTable<String, String> table = table();
+        try (BrowserPage page =
+                BrowserPage.open(browser.get(), temporary, URI.create(pages.origin() + "/checks.mjs"))) {
+            page.await("location.pathname === '/checks.mjs'");
+            page.evaluate(script("table.get('k')"));
+
+            forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
+            assertThat(page.evaluate(script("table.put('k', 'a', { ifAbsent: true })")))
+                    .isEqualTo("status 412");
+            assertThat(table.get("k").blockingGet().value()).isEqualTo("a");
+
+            forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
+            assertThat(
+                            page.evaluate(
+                                    script(
+                                            "fetch(`${proxy}/v1/scopes/${scope}/streams/plain/events`, { method: 'POST', body: 'a' })")))
+                    .isEqualTo("resolved");
+            assertThat(stored("plain")).containsExactly("a", "a");
+        }
+    }
+
+    @Test
+    void storesRepeatedHttpRequestAgainUnlessNumberedOrConditional() throws Exception {
+        KeyValueTable<String, String> table = table();
+        client.administration()
+                .createStream(stream("entity"), StreamConfiguration.fixed(1))
+                .ignoreElement()
+                .blockingAwait();
+
+        assertThat(repeatAfterLostResponse(request("POST", "streams/plain/events")))
+                .isBetween(200, 204);
+        assertThat(stored("plain")).containsExactly("a", "a");
+        assertThat(repeatAfterLostResponse(request("POST", "streams/numbered/events?producer=p&sequence=1")))
+                .isBetween(200, 204);
+        assertThat(stored("numbered")).containsExactly("a");
+        assertThat(repeatAfterLostResponse(request("POST", "streams/entity/events?expected=new")))
+                .isEqualTo(409);
+        assertThat(stored("entity")).containsExactly("a");
+
+        assertThat(repeatAfterLostResponse(
+                        request("PUT", "kvtables/t/entries/k").header("If-None-Match", "*")))
+                .isEqualTo(412);
+        assertThat(table.get("k").blockingGet().value()).isEqualTo("a");
+    }
+
+    private HttpRequest.Builder request(String method, String path) {
+        return HttpRequest.newBuilder(URI.create("http://" + forwarder.address() + "/v1/scopes/" + scope + "/" + path))
+                .version(HttpClient.Version.HTTP_1_1)
+                .method(method, HttpRequest.BodyPublishers.ofString("a"));
+    }
+
+    /** Sends a request twice, and returns the status of the second response. */
+    private int repeatAfterLostResponse(HttpRequest.Builder request) throws Exception {
+        HttpClient http = HttpClient.newHttpClient();
+        forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
+        assertThatThrownBy(() -> http.send(request.build(), HttpResponse.BodyHandlers.discarding()))
+                .isInstanceOf(IOException.class);
+        return http.send(request.build(), HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
+    private static boolean isSuccessExceptPreflight(byte[] response) {
+        String text = text(response).toLowerCase(Locale.ROOT);
+        return text.startsWith("http/1.1 2") && !text.contains("access-control-allow-methods");
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private KeyValueTable<String, String> table() {
+        TableName name = new TableName(scope, "t");
+        client.administration()
+                .createTable(name, TableConfiguration.of(1, 1))
+                .ignoreElement()
+                .blockingAwait();
+        return client.table(name, TableKeySerializer.text(), Serializers.utf8());
     }
 
     @Test
