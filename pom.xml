@@ -79,34 +79,36 @@
     <vertx.version>5.2.3</vertx.version>
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <rocksdb.version>9.9.3</rocksdb.version>
-    <zstd.version>1.6.0-1</zstd.version>
-    <zookeeper.version>3.9.6</zookeeper.version>
-    <dropwizard-metrics.version>4.2.30</dropwizard-metrics.version>
-    <snappy.version>1.1.10.7</snappy.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
+    <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- The code that 4.37 generates fails -Xlint:all. A newer runtime supports older generated code. -->
+    <protoc.version>4.36.2</protoc.version>
     <rxjava.version>3.1.12</rxjava.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <picocli.version>4.7.7</picocli.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.6.8</logback.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hadoop.version>3.5.0</hadoop.version>
-    <aws-sdk.version>2.57.8</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <guava.version>33.8.0-jre</guava.version>
     <!-- These two are not managed here, which would override the versions of the Pravega client, Flink and Spark. -->
     <gson.version>2.15.0</gson.version>
     <commons-collections.version>4.6.0</commons-collections.version>
     <!-- An S3 server for tests, followed by its dependencies. -->
-    <s3proxy.version>4.0.0</s3proxy.version>
-    <s3proxy.guava.version>33.6.0-jre</s3proxy.guava.version>
+    <s3proxy.version>4.4.0</s3proxy.version>
+    <s3proxy.guava.version>33.8.0-jre</s3proxy.guava.version>
     <s3proxy.servlet.version>6.0.0</s3proxy.servlet.version>
-    <s3proxy.jackson.version>3.2.1</s3proxy.jackson.version>
+    <s3proxy.jackson.version>3.3.1</s3proxy.jackson.version>
     <druid.version>35.0.1</druid.version>
     <pravega.version>0.13.0</pravega.version>
     <flink.version>2.3.0</flink.version>
@@ -114,13 +116,13 @@
 
     <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
-    <testng.version>7.3.0</testng.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <testng.version>7.13.0</testng.version>
+    <archunit.version>1.5.1</archunit.version>
 
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <palantir-format.version>2.80.0</palantir-format.version>
+    <palantir-format.version>2.103.0</palantir-format.version>
     <prettier.version>3.10.3</prettier.version>
   </properties>
 
@@ -722,32 +724,32 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -760,7 +762,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-javadoc-plugin</artifactId>
-          <version>3.11.2</version>
+          <version>3.12.0</version>
           <configuration>
             <!-- Generated code is included. -->
             <doclint>none</doclint>
@@ -779,27 +781,27 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.6.2</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-invoker-plugin</artifactId>
-          <version>3.9.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <forkCount>${test.jvms}</forkCount>
             <groups>${test.tags}</groups>
@@ -814,12 +816,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>2.10.3</version>
+          <version>5.1.14</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -827,7 +829,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>house-rules</id>
@@ -841,7 +843,7 @@
                   <message>Headrace needs JDK 17 or newer to build.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
               </rules>
             </configuration>
@@ -851,7 +853,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.0.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -871,7 +873,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
@@ -893,7 +895,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.6</version>
+        <version>3.7.0</version>
         <configuration>
           <forkCount>${test.jvms}</forkCount>
           <useModulePath>false</useModulePath>

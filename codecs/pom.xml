@@ -42,7 +42,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protoc>${protoc.version}</protoc>
         </configuration>
         <executions>
           <execution>

@@ -128,7 +128,7 @@
       <!-- A second connector, to test coexistence. -->
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>

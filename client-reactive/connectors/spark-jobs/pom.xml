@@ -15,8 +15,8 @@
     <spark.version>4.1.4</spark.version>
     <!-- Versions shipped with this Spark release; the connector jar bundles different ones. -->
     <netty.version>4.2.7.Final</netty.version>
-    <jackson.version>2.21.2</jackson.version>
-    <protobuf.version>4.33.0</protobuf.version>
+    <jackson.version>2.23.1</jackson.version>
+    <protobuf.version>4.37.1</protobuf.version>
   </properties>
 
   <dependencies>

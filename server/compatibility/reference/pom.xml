@@ -13,7 +13,7 @@
   <properties>
     <pravega.version>0.13.0</pravega.version>
     <netty.version>4.1.86.Final</netty.version>
-    <protobuf.version>3.21.12</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
   </properties>
 
   <dependencyManagement>
@@ -67,7 +67,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <id>lib</id>

@@ -121,7 +121,7 @@ public final class ZooKeeperMember {
                         config.getDataDir(),
                         config.getDataLogDir(),
                         config.getSnapRetainCount(),
-                        config.getPurgeInterval())
+                        config.getPurgeIntervalInMs())
                 .start();
         Thread thread = new Thread(() -> run(config, onFailure), "zookeeper");
         thread.start();

@@ -18,6 +18,7 @@ import io.headrace.tiering.StorageOptions;
 import io.headrace.tiering.TestChunkClient;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,20 +33,22 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToIntFunction;
 import org.gaul.s3proxy.blobstore.ForwardingBlobStore;
-import org.gaul.s3proxy.blobstore.domain.Blob;
-import org.gaul.s3proxy.blobstore.domain.MultipartPart;
-import org.gaul.s3proxy.blobstore.options.PutOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 
 @Tag("long")
 final class S3ChunkStorageTest extends ChunkStorageContract {
@@ -239,8 +242,9 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
 
     private List<String> uploads(S3BucketClient requests) throws IOException {
         return requests
-                .await(requests.client().listMultipartUploads(request -> request.bucket(TestS3Server.BUCKET)
-                        .prefix("some/prefix/" + directory)))
+                .await(requests.client()
+                        .listMultipartUploads(
+                                request -> request.bucket(TestS3Server.BUCKET).prefix("some/prefix/" + directory)))
                 .uploads()
                 .stream()
                 .map(MultipartUpload::key)
@@ -250,22 +254,23 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
     /** The AWS SDK retries a request whose response was lost, and the retry fails because the object exists. */
     @Test
     void recognizesOwnObjectOnRetry() throws Exception {
-        AtomicInteger lost = new AtomicInteger();
+        Set<String> lost = ConcurrentHashMap.newKeySet();
         TestS3Server lossyServer =
                 TestS3Server.start(temporary.resolve("forgetful"), store -> new ForwardingBlobStore(store) {
                     @Override
-                    public String putBlob(String container, Blob blob, PutOptions options) {
-                        return dropEveryOtherResponse(super.putBlob(container, blob, options));
+                    public PutObjectResponse putBlob(PutObjectRequest request, InputStream content) {
+                        return dropFirstResponse(request.key(), super.putBlob(request, content));
                     }
 
                     @Override
-                    public String completeMultipartUpload(
-                            org.gaul.s3proxy.blobstore.domain.MultipartUpload upload, List<MultipartPart> parts) {
-                        return dropEveryOtherResponse(super.completeMultipartUpload(upload, parts));
+                    public CompleteMultipartUploadResponse completeMultipartUpload(
+                            org.gaul.s3proxy.blobstore.domain.MultipartUpload upload,
+                            CompleteMultipartUploadRequest request) {
+                        return dropFirstResponse(request.key(), super.completeMultipartUpload(upload, request));
                     }
 
-                    private String dropEveryOtherResponse(String response) {
-                        if (lost.incrementAndGet() % 2 == 1) {
+                    private <T> T dropFirstResponse(String key, T response) {
+                        if (lost.add(key)) {
                             throw new UncheckedIOException(new IOException("simulated lost response"));
                         }
                         return response;
@@ -280,7 +285,7 @@ final class S3ChunkStorageTest extends ChunkStorageContract {
         writer.write(0, SeededBytes.of(1, 10));
         writer.seal();
         assertThat(chunks.read(name("written"), 0, 10)).isEqualTo(SeededBytes.of(1, 10));
-        assertThat(lost.get()).isGreaterThanOrEqualTo(4);
+        assertThat(lost).anyMatch(key -> key.endsWith("put")).anyMatch(key -> key.endsWith("written"));
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("put"), SeededBytes.of(2, 100)));
         assertFails(Kind.ALREADY_EXISTS, () -> chunks.put(name("written"), SeededBytes.of(2, 100)));
     }

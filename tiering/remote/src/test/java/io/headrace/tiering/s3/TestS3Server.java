@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import org.gaul.s3proxy.AuthenticationType;
 import org.gaul.s3proxy.S3Proxy;
+import org.gaul.s3proxy.auth.AuthenticationType;
 import org.gaul.s3proxy.blobstore.BlobStore;
-import org.gaul.s3proxy.blobstore.options.CreateContainerOptions;
 import org.gaul.s3proxy.nio2blob.FilesystemNio2BlobStore;
+import software.amazon.awssdk.services.s3.model.CreateBucketRequest;
 
 /** An in-process S3 server on 127.0.0.1 that stores objects in a directory and verifies request signatures. */
 public final class TestS3Server {
@@ -36,7 +36,7 @@ public final class TestS3Server {
     static TestS3Server start(Path directory, UnaryOperator<BlobStore> decorator) throws Exception {
         Files.createDirectories(directory);
         FilesystemNio2BlobStore store = new FilesystemNio2BlobStore(directory.toString());
-        store.createContainer(BUCKET, CreateContainerOptions.NONE);
+        store.createContainer(CreateBucketRequest.builder().bucket(BUCKET).build());
         S3Proxy server = S3Proxy.builder()
                 .blobStore(decorator.apply(store))
                 .awsAuthentication(AuthenticationType.AWS_V4, ACCESS_KEY, SECRET_KEY)
