@@ -82,7 +82,7 @@ export class Connection {
     const heartbeatSeconds = requireRange('heartbeatSeconds', options.heartbeatSeconds ?? 10, 1, 60)
     this.#options = { ...options, heartbeatSeconds, WebSocket: options.WebSocket ?? globalThis.WebSocket }
     if (!this.#options.WebSocket) {
-      throw new TypeError('WebSocket is not available; use Node.js 22 or later, or set the WebSocket option')
+      throw new TypeError('WebSocket is not available; use Node.js 26 or later, or set the WebSocket option')
     }
     if (addresses.length === 0) {
       throw new TypeError('at least one gateway URL is required')

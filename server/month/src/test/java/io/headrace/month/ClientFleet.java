@@ -55,7 +55,6 @@ final class ClientFleet implements AutoCloseable {
                 directory.resolve("javascript.log"),
                 List.of(
                         "node",
-                        "--experimental-websocket",
                         "src/test/javascript/month.mjs",
                         deployment.gateway().toString(),
                         clock.tokenFile.toString(),

@@ -53,7 +53,6 @@ final class ProcessEventClient implements EventClient {
         cluster.authority().ifPresent(file -> command.add("NODE_EXTRA_CA_CERTS=" + file));
         command.addAll(List.of(
                 "node",
-                "--experimental-websocket",
                 extract("/event-client.mjs", cluster.directory()),
                 extract(JAVASCRIPT_BUNDLE, cluster.directory()),
                 System.getProperty("jdk.net.hosts.file")));

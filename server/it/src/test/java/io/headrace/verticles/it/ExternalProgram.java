@@ -48,26 +48,18 @@ final class ExternalProgram implements AutoCloseable {
         return find("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
     }
 
-    /** Returns a modifiable command that starts Node.js with WebSocket support. */
+    /** Returns a modifiable command that starts Node.js. */
     static List<String> nodeCommand(Path logs) throws Exception {
         Optional<Path> node = find("node", "nodejs");
         requireProgram(node.isPresent(), "node is not on the PATH");
-        List<String> command = new ArrayList<>(List.of(node.get().toString()));
-        int version = version(logs, node.get());
-        requireProgram(version >= 2010, "WebSocket support requires Node.js 20.10 or later");
-        if (version < 2200) {
-            command.add("--experimental-websocket");
-        }
-        return command;
+        requireProgram(majorVersion(logs, node.get()) >= 26, "Node.js 26 or later is required");
+        return new ArrayList<>(List.of(node.get().toString()));
     }
 
-    /** Returns the major and minor version as one number, such as 2010 for 20.10. */
-    private static int version(Path logs, Path node) throws Exception {
+    private static int majorVersion(Path logs, Path node) throws Exception {
         try (ExternalProgram program = start(logs, List.of(node.toString(), "--version"))) {
             Matcher matcher = VERSION.matcher(program.awaitOutput());
-            return matcher.matches()
-                    ? Integer.parseInt(matcher.group(1)) * 100 + Integer.parseInt(matcher.group(2))
-                    : 0;
+            return matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
         }
     }
 
