@@ -79,9 +79,10 @@ public final class ReportGenerator {
                 .anyMatch(values -> values.getValue().size() > 1);
         return several
                 ? "\nThe next table lists the result of each round, in order and separated by dots:\n\n"
-                        + renderTable(columns, (metric, values) -> values.stream()
-                                .map(metric::format)
-                                .collect(Collectors.joining(" · ")))
+                        + renderTable(
+                                columns,
+                                (metric, values) ->
+                                        values.stream().map(metric::format).collect(Collectors.joining(" · ")))
                 : "";
     }
 

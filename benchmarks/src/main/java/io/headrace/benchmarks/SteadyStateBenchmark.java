@@ -66,8 +66,9 @@ final class SteadyStateBenchmark {
         runner.add("deletion", this::measureDeletions);
         runner.add("catch-up", () -> CatchUpBenchmark.measureRounds(history, HISTORY_EVENTS, EVENT_BYTES, results));
         runner.add("parallel-writers", this::measureParallelWriters);
-        runner.add("single-append", () -> new WriteBenchmark(driver, results)
-                .measureSingleAppends(WINDOW_SECONDS, ROUNDS));
+        runner.add(
+                "single-append",
+                () -> new WriteBenchmark(driver, results).measureSingleAppends(WINDOW_SECONDS, ROUNDS));
     }
 
     /** Opens the streams that the first client fills and later clients reuse. */

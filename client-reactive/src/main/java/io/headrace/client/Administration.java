@@ -228,18 +228,23 @@ public final class Administration {
      * @param epoch the epoch number, as encoded in {@link StreamSegment#id}
      */
     public Single<List<StreamSegment>> segments(StreamName stream, int epoch) {
-        return resources.loop().single(() -> resources
-                .streams()
-                .epochSegments(stream, epoch)
-                .recover(cause -> cause instanceof TruncatedException
-                        ? remainingSegments(stream, epoch)
-                        : Future.failedFuture(cause)));
+        return resources
+                .loop()
+                .single(() -> resources
+                        .streams()
+                        .epochSegments(stream, epoch)
+                        .recover(cause -> cause instanceof TruncatedException
+                                ? remainingSegments(stream, epoch)
+                                : Future.failedFuture(cause)));
     }
 
     private Future<List<StreamSegment>> remainingSegments(StreamName stream, int epoch) {
-        return resources.streams().retainedEpoch(stream, epoch).map(oldest -> oldest.orElse(List.of()).stream()
-                .filter(segment -> SegmentName.epochOf(segment.id()) <= epoch)
-                .toList());
+        return resources
+                .streams()
+                .retainedEpoch(stream, epoch)
+                .map(oldest -> oldest.orElse(List.of()).stream()
+                        .filter(segment -> SegmentName.epochOf(segment.id()) <= epoch)
+                        .toList());
     }
 
     /**
@@ -248,10 +253,12 @@ public final class Administration {
      * were missed, and the result must be read with {@link ReaderOptions#withSkipTruncated}, because it precedes the head.
      */
     public Single<StreamCut> skipExpired(StreamCut cut) {
-        return resources.loop().single(() -> resources
-                .streams()
-                .skipExpired(cut.stream(), cut.offsets())
-                .map(offsets -> new StreamCut(cut.stream(), offsets).withHistory(cut.history())));
+        return resources
+                .loop()
+                .single(() -> resources
+                        .streams()
+                        .skipExpired(cut.stream(), cut.offsets())
+                        .map(offsets -> new StreamCut(cut.stream(), offsets).withHistory(cut.history())));
     }
 
     /**
@@ -261,9 +268,10 @@ public final class Administration {
      * @param segment the segment ID
      */
     public Single<Long> segmentLength(StreamName stream, long segment) {
-        return resources.loop().single(() -> SegmentOperations.info(
-                        resources, SegmentOperations.nameOf(stream, segment))
-                .map(StreamSegmentInfo::writeOffset));
+        return resources
+                .loop()
+                .single(() -> SegmentOperations.info(resources, SegmentOperations.nameOf(stream, segment))
+                        .map(StreamSegmentInfo::writeOffset));
     }
 
     /**
@@ -301,8 +309,9 @@ public final class Administration {
      * @param ranges the key ranges of the new segments, which must cover exactly the same keys as the replaced segments
      */
     public Completable scale(StreamName stream, Set<Long> segments, List<KeyRange> ranges) {
-        return resources.loop().completable(() -> streams.scale(stream, segments, ranges)
-                .compose(scaling -> {
+        return resources
+                .loop()
+                .completable(() -> streams.scale(stream, segments, ranges).compose(scaling -> {
                     Promise<Void> scaled = Promise.promise();
                     long deadlineNanos =
                             System.nanoTime() + resources.options().deadline().toNanos();
@@ -336,17 +345,22 @@ public final class Administration {
      * exist.
      */
     public Single<StreamCut> head(StreamName stream) {
-        return resources.loop().single(() -> resources.streams().lineages().issue(stream, () -> resources
-                .streams()
-                .head(stream)));
+        return resources
+                .loop()
+                .single(() -> resources
+                        .streams()
+                        .lineages()
+                        .issue(stream, () -> resources.streams().head(stream)));
     }
 
     /** Emits the stream cut at the current end of the stream. The cut is final if the stream is sealed. */
     public Single<StreamCut> tail(StreamName stream) {
-        return resources.loop().single(() -> resources
-                .streams()
-                .lineages()
-                .issue(stream, () -> SegmentOperations.tailOffsets(resources, stream)));
+        return resources
+                .loop()
+                .single(() -> resources
+                        .streams()
+                        .lineages()
+                        .issue(stream, () -> SegmentOperations.tailOffsets(resources, stream)));
     }
 
     /**

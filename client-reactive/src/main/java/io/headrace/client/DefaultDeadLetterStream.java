@@ -74,14 +74,18 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
                 options.withSkipTruncated(true),
                 ReadFrom.earliest(),
                 null);
-        return progressGroup().flatMapPublisher(group -> group.configuration()
-                .toMaybe()
-                .onErrorComplete(cause -> cause instanceof NotFoundException)
-                .isEmpty()
-                .flatMapPublisher(isNew -> isNew
-                        ? read(reader, reader.ranges().mapOptional(selection::apply))
-                        : unresolved(
-                                group, read(reader, pendingRanges(group, reader).mapOptional(selection::apply)))));
+        return progressGroup()
+                .flatMapPublisher(group -> group.configuration()
+                        .toMaybe()
+                        .onErrorComplete(cause -> cause instanceof NotFoundException)
+                        .isEmpty()
+                        .flatMapPublisher(isNew -> isNew
+                                ? read(reader, reader.ranges().mapOptional(selection::apply))
+                                : unresolved(
+                                        group,
+                                        read(
+                                                reader,
+                                                pendingRanges(group, reader).mapOptional(selection::apply)))));
     }
 
     private static Flowable<Event<byte[]>> read(EventReader<byte[]> reader, Flowable<SegmentRange> ranges) {
@@ -100,11 +104,12 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
     }
 
     private Flowable<SegmentRange> pendingRanges(ReaderGroup group, EventReader<byte[]> reader) {
-        return endCut(group).flatMapPublisher(end -> group.lag()
-                .flattenAsFlowable(lags -> lags.values().stream()
-                        .flatMap(lag -> lag.unread().stream())
-                        .toList())
-                .concatWith(reader.from(ReadFrom.cut(end)).ranges()));
+        return endCut(group)
+                .flatMapPublisher(end -> group.lag()
+                        .flattenAsFlowable(lags -> lags.values().stream()
+                                .flatMap(lag -> lag.unread().stream())
+                                .toList())
+                        .concatWith(reader.from(ReadFrom.cut(end)).ranges()));
     }
 
     @Override
@@ -161,12 +166,13 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
                         .withMaxPending(
                                 MAX_PENDING_LETTERS, ConsumerOptions.defaults().maxPendingBytes()));
         Completable replayRange = replayer.replay(reader.deliveries(), new ResolvedLetterStore(resources, group));
-        return endCut(group).flatMapCompletable(end -> administration
-                .tail(stream)
-                .flatMapCompletable(
-                        tail -> replayRange.andThen(Completable.defer(() -> tail.equals(end) || replayer.isAtLimit()
-                                ? Completable.complete()
-                                : advance(group, end, tail).andThen(replayRange)))));
+        return endCut(group)
+                .flatMapCompletable(end -> administration
+                        .tail(stream)
+                        .flatMapCompletable(tail ->
+                                replayRange.andThen(Completable.defer(() -> tail.equals(end) || replayer.isAtLimit()
+                                        ? Completable.complete()
+                                        : advance(group, end, tail).andThen(replayRange)))));
     }
 
     private Single<ReaderGroup> progressGroup() {
@@ -208,14 +214,17 @@ final class DefaultDeadLetterStream implements DeadLetterStream {
 
     /** Moves the group to the next range, only if it has finished the expected one. */
     private Completable advance(ReaderGroup group, StreamCut end, StreamCut tail) {
-        return groups.withControl(group.name(), admin -> admin.reset(state -> {
-                            if (!state.isAtEnd() || !endCut(group, state).equals(end)) {
-                                throw new ConflictException(
-                                        "another replay of " + stream + " is in progress; retry when it has finished");
-                            }
-                            return range(Optional.of(end), tail);
-                        })
-                        .map(true))
+        return groups.withControl(
+                        group.name(),
+                        admin -> admin.reset(state -> {
+                                    if (!state.isAtEnd()
+                                            || !endCut(group, state).equals(end)) {
+                                        throw new ConflictException("another replay of " + stream
+                                                + " is in progress; retry when it has finished");
+                                    }
+                                    return range(Optional.of(end), tail);
+                                })
+                                .map(true))
                 .ignoreElement();
     }
 }

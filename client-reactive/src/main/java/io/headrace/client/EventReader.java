@@ -146,8 +146,10 @@ public final class EventReader<T> {
      */
     public Flowable<SegmentRange> ranges() {
         LoopResources loopResources = resources.get();
-        return Page.single(loopResources.loop(), () -> SegmentRangeResolver.between(loopResources, stream, from, end)
-                .compose(ranges -> filter.skipExcluded(loopResources, stream, ranges)));
+        return Page.single(
+                loopResources.loop(),
+                () -> SegmentRangeResolver.between(loopResources, stream, from, end)
+                        .compose(ranges -> filter.skipExcluded(loopResources, stream, ranges)));
     }
 
     /**

@@ -104,8 +104,9 @@ public final class EventStore<T> {
      * no longer has that position, and with {@link IllegalArgumentException} if it is beyond the end.
      */
     public Single<StreamContents<T>> readAfter(StreamCut position) {
-        return client.administration().tail(position.stream()).flatMap(end -> readBetween(position, end)
-                .doOnSuccess(read -> requireWithin(position, end)));
+        return client.administration()
+                .tail(position.stream())
+                .flatMap(end -> readBetween(position, end).doOnSuccess(read -> requireWithin(position, end)));
     }
 
     private static void requireWithin(StreamCut position, StreamCut end) {

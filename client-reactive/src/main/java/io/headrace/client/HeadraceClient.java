@@ -197,8 +197,9 @@ public final class HeadraceClient implements AutoCloseable {
      * can take three more seconds.
      */
     public Completable shutdown() {
-        return loops.all().get(0).createCompletable(done -> loops.close()
-                .onComplete(ended -> done.onComplete(), done::tryOnError));
+        return loops.all()
+                .get(0)
+                .createCompletable(done -> loops.close().onComplete(ended -> done.onComplete(), done::tryOnError));
     }
 
     /**

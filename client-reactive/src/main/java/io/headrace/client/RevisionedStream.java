@@ -93,8 +93,10 @@ public final class RevisionedStream<T> {
     public Maybe<Revision> writeIf(Revision latest, T value) {
         return resources
                 .loop()
-                .single(() -> serializer.serialize(value), payload -> log.verify(List.of(latest))
-                        .compose(verified -> log.append(payload, latest.offset())))
+                .single(
+                        () -> serializer.serialize(value),
+                        payload ->
+                                log.verify(List.of(latest)).compose(verified -> log.append(payload, latest.offset())))
                 .mapOptional(offset -> offset.map(end -> new Revision(latest.segment(), end, 0)));
     }
 
@@ -117,9 +119,11 @@ public final class RevisionedStream<T> {
      * @param next the new mark, or empty to clear it
      */
     public Single<Boolean> compareAndSetMark(Optional<Revision> expected, Optional<Revision> next) {
-        return resources.loop().single(() -> log.verify(
-                        Stream.concat(expected.stream(), next.stream()).toList())
-                .compose(verified -> log.compareAndSetMark(offset(expected), offset(next))));
+        return resources
+                .loop()
+                .single(() -> log.verify(
+                                Stream.concat(expected.stream(), next.stream()).toList())
+                        .compose(verified -> log.compareAndSetMark(offset(expected), offset(next))));
     }
 
     private static long offset(Optional<Revision> revision) {
@@ -128,7 +132,8 @@ public final class RevisionedStream<T> {
 
     /** Deletes all entries before the given revision. */
     public Completable truncate(Revision start) {
-        return resources.loop().completable(() -> log.verify(List.of(start))
-                .compose(verified -> log.truncate(start.offset())));
+        return resources
+                .loop()
+                .completable(() -> log.verify(List.of(start)).compose(verified -> log.truncate(start.offset())));
     }
 }

@@ -56,12 +56,13 @@ public record TablePosition(Map<Long, Segment> segments) {
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(FORMAT);
-        new TreeMap<>(segments).forEach((id, segment) -> text.append('-')
-                .append(Long.toString(id, RADIX))
-                .append('.')
-                .append(Long.toString(segment.length(), RADIX))
-                .append('.')
-                .append(Long.toString(segment.modifiedMillis(), RADIX)));
+        new TreeMap<>(segments)
+                .forEach((id, segment) -> text.append('-')
+                        .append(Long.toString(id, RADIX))
+                        .append('.')
+                        .append(Long.toString(segment.length(), RADIX))
+                        .append('.')
+                        .append(Long.toString(segment.modifiedMillis(), RADIX)));
         return text.toString();
     }
 

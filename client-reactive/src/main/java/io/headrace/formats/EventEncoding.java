@@ -19,12 +19,11 @@ public enum EventEncoding {
         if (LargeValueEncoder.accepts(event)) {
             return encodeLarge(event);
         }
-        String text =
-                switch (this) {
-                    case JSON -> EventJson.compact(event).encode();
-                    case SSE_VALUE -> serverSentValue(event);
-                    case SSE_ENVELOPE -> "data: " + EventJson.withPointer(event).encode() + "\n\n";
-                };
+        String text = switch (this) {
+            case JSON -> EventJson.compact(event).encode();
+            case SSE_VALUE -> serverSentValue(event);
+            case SSE_ENVELOPE -> "data: " + EventJson.withPointer(event).encode() + "\n\n";
+        };
         return text.getBytes(StandardCharsets.UTF_8);
     }
 

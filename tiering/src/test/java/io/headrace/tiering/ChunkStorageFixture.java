@@ -63,9 +63,12 @@ abstract class ChunkStorageFixture {
     }
 
     protected static void assertFails(Kind kind, ThrowingCallable step) {
-        assertThatThrownBy(step).isInstanceOfSatisfying(StorageException.class, failure -> assertThat(failure.kind())
-                .as(failure.getMessage())
-                .isEqualTo(kind));
+        assertThatThrownBy(step)
+                .isInstanceOfSatisfying(
+                        StorageException.class,
+                        failure -> assertThat(failure.kind())
+                                .as(failure.getMessage())
+                                .isEqualTo(kind));
     }
 
     static byte[] slice(byte[] bytes, long offset, int length) {

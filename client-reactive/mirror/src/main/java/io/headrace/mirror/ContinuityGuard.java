@@ -52,7 +52,8 @@ final class ContinuityGuard {
         }
         comparisons.values().removeIf(Future::isComplete);
         return comparisons.computeIfAbsent(
-                scope, key -> new ScopeComparison(scope.name(), areKnown, source, target, budget, this::newMirror)
+                scope,
+                key -> new ScopeComparison(scope.name(), areKnown, source, target, budget, this::newMirror)
                         .run()
                         .map(done -> {
                             scope.id().ifPresent(id -> target.setOrigin(scope.name(), id));

@@ -94,8 +94,10 @@ public final class Mirror {
                 .compose(checked -> BoundedFanOut.forEach(registry.tables, TableMirror::prepare))
                 .compose(checked -> BoundedFanOut.forEach(scopes, registry.target::createScope))
                 .compose(created -> BoundedFanOut.forEach(registry.tables, TableMirror::claim))
-                .compose(created -> BoundedFanOut.forEach(scopes, scope -> registry.listNew(scope, registry.targetOnly)
-                        .compose(added -> registry.follow(scope, added))))
+                .compose(created -> BoundedFanOut.forEach(
+                        scopes,
+                        scope -> registry.listNew(scope, registry.targetOnly)
+                                .compose(added -> registry.follow(scope, added))))
                 .onSuccess(listed -> {
                     runPass();
                     reportLag();
@@ -283,9 +285,12 @@ public final class Mirror {
         Set<String> incomplete = new TreeSet<>();
         return BoundedFanOut.forEach(
                         selection.scopes(),
-                        scope -> BoundedFanOut.forEachStream(registry.source, scope, stream -> hasAllEvents(stream)
-                                .map(hasAll -> hasAll || incomplete.add(stream.toString()))
-                                .mapEmpty()))
+                        scope -> BoundedFanOut.forEachStream(
+                                registry.source,
+                                scope,
+                                stream -> hasAllEvents(stream)
+                                        .map(hasAll -> hasAll || incomplete.add(stream.toString()))
+                                        .mapEmpty()))
                 .map(incomplete);
     }
 

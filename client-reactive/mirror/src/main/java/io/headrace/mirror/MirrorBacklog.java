@@ -50,8 +50,9 @@ public record MirrorBacklog(StreamName stream, List<ByteRange> parts) {
     private static Future<Map<Long, Long>> targetLengths(
             MirrorTarget target, StreamName stream, List<StreamSegment> segments) {
         Map<Long, Long> lengths = new TreeMap<>();
-        return BoundedFanOut.forEach(segments, segment -> targetLength(target, stream, segment.id())
-                        .map(end -> {
+        return BoundedFanOut.forEach(
+                        segments,
+                        segment -> targetLength(target, stream, segment.id()).map(end -> {
                             lengths.put(segment.id(), end);
                             return null;
                         }))
@@ -77,12 +78,14 @@ public record MirrorBacklog(StreamName stream, List<ByteRange> parts) {
                     List<StreamSegment> unseen = epoch.segments().stream()
                             .filter(segment -> seen.add(segment.id()))
                             .toList();
-                    return BoundedFanOut.forEach(unseen, segment -> source.bounds(stream, segment.id())
-                                    .map(bounds -> {
-                                        bounds.ifPresent(segmentBounds ->
-                                                addMissingRange(segment.id(), segmentBounds, lengths, parts));
-                                        return null;
-                                    }))
+                    return BoundedFanOut.forEach(
+                                    unseen,
+                                    segment -> source.bounds(stream, segment.id())
+                                            .map(bounds -> {
+                                                bounds.ifPresent(segmentBounds ->
+                                                        addMissingRange(segment.id(), segmentBounds, lengths, parts));
+                                                return null;
+                                            }))
                             .compose(done -> EpochHistory.successors(source, stream, epoch))
                             .map(successors -> {
                                 EpochHistory.nextEpoch(epoch, successors).ifPresent(pending::add);
@@ -103,8 +106,9 @@ public record MirrorBacklog(StreamName stream, List<ByteRange> parts) {
     /** Returns how many bytes of this backlog have since been copied. Must be called on the event loop. */
     public Future<Long> copiedBytes(MirrorTarget target) {
         long[] bytes = new long[1];
-        return BoundedFanOut.forEach(parts, part -> targetLength(target, stream, part.segment())
-                        .map(end -> {
+        return BoundedFanOut.forEach(
+                        parts,
+                        part -> targetLength(target, stream, part.segment()).map(end -> {
                             bytes[0] += Math.max(0, Math.min(end, part.to()) - part.from());
                             return null;
                         }))

@@ -63,8 +63,9 @@ final class ScopeComparison {
     /** Goes from the strongest evidence to the weakest: standalone segments can survive the deletion of a scope. */
     private Future<Void> compareWith(MirrorSource copy) {
         NamePageReader streams = copy.streams(scope);
-        return AsyncRepeater.until(() -> streams.next().compose(names -> compareUntilDecided(names, this::compareStream)
-                        .map(done -> names.isEmpty() || isDecided())))
+        return AsyncRepeater.until(() -> streams.next()
+                        .compose(names -> compareUntilDecided(names, this::compareStream)
+                                .map(done -> names.isEmpty() || isDecided())))
                 .compose(done -> copy.tables(scope))
                 .compose(tables -> compareEach(tables, this::compareTable))
                 .compose(done -> isDecided()
@@ -131,16 +132,19 @@ final class ScopeComparison {
     /** A table has no history, so in a recreated scope it may differ only if a stream shows that the scope was restored. */
     private Future<Boolean> continues(List<String> originals, List<String> copies) {
         return isRecreated
-                ? digest(source, originals).compose(original -> digest(target.contents(), copies)
-                        .map(copy -> hasMatch ? original.entries() >= copy.entries() : original.equals(copy)))
+                ? digest(source, originals)
+                        .compose(original -> digest(target.contents(), copies)
+                                .map(copy -> hasMatch ? original.entries() >= copy.entries() : original.equals(copy)))
                 : wasWritten(source, originals);
     }
 
     private static Future<Boolean> wasWritten(MirrorSource side, List<String> segments) {
         AtomicLong size = new AtomicLong();
-        return BoundedFanOut.forEach(segments, segment -> side.tableState(segment)
-                        .map(state -> size.addAndGet(state.length() + state.entries()))
-                        .mapEmpty())
+        return BoundedFanOut.forEach(
+                        segments,
+                        segment -> side.tableState(segment)
+                                .map(state -> size.addAndGet(state.length() + state.entries()))
+                                .mapEmpty())
                 .map(done -> size.get() > 0);
     }
 
@@ -149,12 +153,15 @@ final class ScopeComparison {
         AtomicLong checksum = new AtomicLong();
         return BoundedFanOut.forEach(
                         segments,
-                        segment -> budget.run(TableMirror.BYTES_PER_COPY, () -> side.tableState(segment)
-                                .compose(state -> TableMirror.withChecksum(side.entries(segment, state), checksum)
-                                        .forEachPage(page -> {
-                                            entries.addAndGet(page.size());
-                                            return Future.succeededFuture();
-                                        }))))
+                        segment -> budget.run(
+                                TableMirror.BYTES_PER_COPY,
+                                () -> side.tableState(segment)
+                                        .compose(state -> TableMirror.withChecksum(
+                                                        side.entries(segment, state), checksum)
+                                                .forEachPage(page -> {
+                                                    entries.addAndGet(page.size());
+                                                    return Future.succeededFuture();
+                                                }))))
                 .map(done -> new TableDigest(entries.get(), checksum.get()));
     }
 

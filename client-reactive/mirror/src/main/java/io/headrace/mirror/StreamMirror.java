@@ -246,9 +246,10 @@ final class StreamMirror {
     private Future<TargetSnapshot> createOnTarget() {
         isInitialCopy = true;
         producers = new ProducerStateMirror(stream, source, target, listener);
-        return source.configuration(stream).compose(settings -> EpochHistory.initialEpochs(source, stream)
-                .compose(history -> target.createStream(stream, settings, history)
-                        .map(created -> new TargetSnapshot(history.get(history.size() - 1), Map.of()))));
+        return source.configuration(stream)
+                .compose(settings -> EpochHistory.initialEpochs(source, stream)
+                        .compose(history -> target.createStream(stream, settings, history)
+                                .map(created -> new TargetSnapshot(history.get(history.size() - 1), Map.of()))));
     }
 
     private Future<TargetSnapshot> resume(int epoch) {
@@ -412,17 +413,21 @@ final class StreamMirror {
      * the source would look like a stream that its application has sealed.
      */
     Future<Void> sealSource() {
-        return source.currentSegments(stream).compose(current -> targetState().compose(state -> {
-            if (current.isEmpty() || state.isSealed()) {
-                return Future.succeededFuture();
-            }
-            long segment = lowestId(state.epoch());
-            return isKeptOpen(state).compose(wasKeptOpen -> {
-                keepsOpen = true;
-                return target.keepOpen(stream, segment, true).compose(done -> source.seal(stream)
-                        .recover(cause -> wasKeptOpen ? Future.failedFuture(cause) : onSealFailed(segment, cause)));
-            });
-        }));
+        return source.currentSegments(stream)
+                .compose(current -> targetState().compose(state -> {
+                    if (current.isEmpty() || state.isSealed()) {
+                        return Future.succeededFuture();
+                    }
+                    long segment = lowestId(state.epoch());
+                    return isKeptOpen(state).compose(wasKeptOpen -> {
+                        keepsOpen = true;
+                        return target.keepOpen(stream, segment, true)
+                                .compose(done -> source.seal(stream)
+                                        .recover(cause -> wasKeptOpen
+                                                ? Future.failedFuture(cause)
+                                                : onSealFailed(segment, cause)));
+                    });
+                }));
     }
 
     /** Keeps the record if the seal may still take effect, because a copy that is sealed by mistake cannot be reopened. */
@@ -461,10 +466,11 @@ final class StreamMirror {
     }
 
     private Future<Boolean> hasAllVisibleEvents() {
-        return targetState().compose(state -> pollSource().map(snapshot -> {
-            SyncStep next = SyncStep.next(state, snapshot);
-            return next instanceof SyncStep.Seal || (next instanceof SyncStep.Idle idle && idle.isCaughtUp());
-        }));
+        return targetState()
+                .compose(state -> pollSource().map(snapshot -> {
+                    SyncStep next = SyncStep.next(state, snapshot);
+                    return next instanceof SyncStep.Seal || (next instanceof SyncStep.Idle idle && idle.isCaughtUp());
+                }));
     }
 
     /** Fails with {@link ConflictException} unless the last bytes of each target segment match the source. */
@@ -482,14 +488,15 @@ final class StreamMirror {
      */
     private Future<Void> verifyTails(TargetSnapshot state) {
         List<StreamSegment> segments = state.epoch().segments();
-        return fetchBounds(source, segments).compose(sourceBounds -> fetchBounds(target.contents(), segments)
-                .compose(targetBounds -> BoundedFanOut.forEach(segments, segment -> {
-                    SegmentBounds original = sourceBounds.get(segment.id());
-                    SegmentBounds copy = targetBounds.get(segment.id());
-                    return original == null || copy == null
-                            ? Future.succeededFuture()
-                            : verifyTail(segment.id(), original, copy);
-                })));
+        return fetchBounds(source, segments)
+                .compose(sourceBounds -> fetchBounds(target.contents(), segments)
+                        .compose(targetBounds -> BoundedFanOut.forEach(segments, segment -> {
+                            SegmentBounds original = sourceBounds.get(segment.id());
+                            SegmentBounds copy = targetBounds.get(segment.id());
+                            return original == null || copy == null
+                                    ? Future.succeededFuture()
+                                    : verifyTail(segment.id(), original, copy);
+                        })));
     }
 
     private Future<Void> verifyTail(long segment, SegmentBounds original, SegmentBounds copy) {
@@ -502,11 +509,13 @@ final class StreamMirror {
         if (from >= to) {
             return Future.succeededFuture();
         }
-        return budget.run(2 * (to - from), () -> reader(source, segment)
-                        .readAll(from, to)
-                        .compose(sourceBytes -> reader(target.contents(), segment)
+        return budget.run(
+                        2 * (to - from),
+                        () -> reader(source, segment)
                                 .readAll(from, to)
-                                .map(sourceBytes::equals)))
+                                .compose(sourceBytes -> reader(target.contents(), segment)
+                                        .readAll(from, to)
+                                        .map(sourceBytes::equals)))
                 .compose(isSame -> isSame
                         ? Future.succeededFuture()
                         : Future.failedFuture(SourceDivergedException.conflict(

@@ -146,12 +146,12 @@ final class SyncPass {
     private Future<Void> awaitFollowers() {
         long sinceNanos = System.nanoTime();
         // Streams that have already failed are awaited too, because only the follower can detect divergence.
-        Future<Void> caughtUp =
-                BoundedFanOut.forEach(registry.followers.values(), follower -> follower.awaitCaughtUp(sinceNanos)
-                        .recover(cause -> {
-                            failures.add(follower.mirror().stream().toString(), MirrorLoop.toError(cause));
-                            return Future.succeededFuture();
-                        }));
+        Future<Void> caughtUp = BoundedFanOut.forEach(
+                registry.followers.values(),
+                follower -> follower.awaitCaughtUp(sinceNanos).recover(cause -> {
+                    failures.add(follower.mirror().stream().toString(), MirrorLoop.toError(cause));
+                    return Future.succeededFuture();
+                }));
         return caughtUp.map(all -> {
             for (StreamName stream : registry.followers.keySet()) {
                 failures.requireCopied(stream.scope() + '/' + Names.markStream(stream.name()), stream.toString());

@@ -95,9 +95,11 @@ final class TableMirror {
 
     /** Finds the standalone segments on both sides, so that those named in an earlier run stay up to date. */
     Future<Void> prepare() {
-        return segmentsOnTarget(target, scope).map(segments::addAll).compose(done -> listSegments()
-                // A pass repeats the listing, and reports a failure for this scope only.
-                .otherwiseEmpty());
+        return segmentsOnTarget(target, scope)
+                .map(segments::addAll)
+                .compose(done -> listSegments()
+                        // A pass repeats the listing, and reports a failure for this scope only.
+                        .otherwiseEmpty());
     }
 
     /**
@@ -254,8 +256,9 @@ final class TableMirror {
 
     /** Makes way for a new table, which would otherwise adopt the copy of an earlier segment of the same name. */
     private Future<Void> deleteSegmentsNamedAfter(TableName table) {
-        return BoundedFanOut.forEach(segmentsNamedAfter(table), segment -> deleteCopy(() -> deleteSegment(segment))
-                .onSuccess(done -> segments.remove(segment)));
+        return BoundedFanOut.forEach(
+                segmentsNamedAfter(table),
+                segment -> deleteCopy(() -> deleteSegment(segment)).onSuccess(done -> segments.remove(segment)));
     }
 
     /** Distinguishes a table from a stream of the same name. */
@@ -409,10 +412,12 @@ final class TableMirror {
     }
 
     private Future<Void> deleteCopy(Supplier<Future<Void>> delete) {
-        return continuity.verify(scope).compose(done -> delete.get()
-                .recover(cause -> cause instanceof NotFoundException || cause instanceof ConflictException
-                        ? Future.succeededFuture()
-                        : Future.failedFuture(cause)));
+        return continuity
+                .verify(scope)
+                .compose(done -> delete.get()
+                        .recover(cause -> cause instanceof NotFoundException || cause instanceof ConflictException
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(cause)));
     }
 
     /** Releases all of this mirror's table segments in a scope, and adds their names to {@code released}. */

@@ -75,8 +75,9 @@ public final class TargetRecovery {
                                 ? new NotFoundException("scope " + scope + " does not exist on the target")
                                 : cause))
                 .compose(done -> copy.tables(scope))
-                .compose(tables -> BoundedFanOut.forEach(tables, table -> copy.segments(table)
-                        .compose(segments -> inspectTable("table " + table, segments))))
+                .compose(tables -> BoundedFanOut.forEach(
+                        tables,
+                        table -> copy.segments(table).compose(segments -> inspectTable("table " + table, segments))))
                 .compose(done -> TableMirror.segmentsOnTarget(target, scope))
                 .compose(segments -> BoundedFanOut.forEach(
                         segments, segment -> inspectTable("table segment " + segment, List.of(segment))));
@@ -109,10 +110,12 @@ public final class TargetRecovery {
         AtomicLong entries = new AtomicLong();
         return target.ownsTableSegment(segments.get(0))
                 .compose(isOwned -> isOwned
-                        ? BoundedFanOut.forEach(segments, segment -> target.contents()
-                                        .tableState(segment)
-                                        .map(state -> entries.addAndGet(state.entries()))
-                                        .mapEmpty())
+                        ? BoundedFanOut.forEach(
+                                        segments,
+                                        segment -> target.contents()
+                                                .tableState(segment)
+                                                .map(state -> entries.addAndGet(state.entries()))
+                                                .mapEmpty())
                                 .map(done -> warnings.add(
                                         label + (entries.get() == 0 ? " is empty" : " may be incomplete or outdated")))
                                 .mapEmpty()

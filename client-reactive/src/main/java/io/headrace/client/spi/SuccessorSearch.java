@@ -72,11 +72,13 @@ final class SuccessorSearch {
             missing.removeAll(known);
             return unreachableFrom(ends, missing).compose(within -> {
                 missing.removeAll(within); // the remaining segments are past the end cut
-                return unreachableFrom(known, within).map(unreachable -> candidates.stream()
-                        .filter(candidate -> ends.contains(candidate.segment().id())
-                                || Collections.disjoint(candidate.predecessors(), missing))
-                        .map(candidate -> withoutPredecessors(unreachable, candidate))
-                        .toList());
+                return unreachableFrom(known, within)
+                        .map(unreachable -> candidates.stream()
+                                .filter(candidate ->
+                                        ends.contains(candidate.segment().id())
+                                                || Collections.disjoint(candidate.predecessors(), missing))
+                                .map(candidate -> withoutPredecessors(unreachable, candidate))
+                                .toList());
             });
         });
     }

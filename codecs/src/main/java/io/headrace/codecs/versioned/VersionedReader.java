@@ -126,13 +126,12 @@ public final class VersionedReader {
 
     public long compactSignedLong() {
         int first = peek();
-        long magnitude =
-                switch ((first >> 5) & 3) {
-                    case 0 -> u8() & 0x1F;
-                    case 1 -> checkReadable(Short.BYTES).readUnsignedShort() & 0x1FFF;
-                    case 2 -> i32() & 0x1FFF_FFFF;
-                    default -> i64() & 0x1FFF_FFFF_FFFF_FFFFL;
-                };
+        long magnitude = switch ((first >> 5) & 3) {
+            case 0 -> u8() & 0x1F;
+            case 1 -> checkReadable(Short.BYTES).readUnsignedShort() & 0x1FFF;
+            case 2 -> i32() & 0x1FFF_FFFF;
+            default -> i64() & 0x1FFF_FFFF_FFFF_FFFFL;
+        };
         return first >> 7 == 0 ? magnitude : -magnitude - 1;
     }
 

@@ -31,9 +31,11 @@ final class AppendCodecs {
                             .utf(c.segment())
                             .uuid(c.writerId())
                             .i64(c.lastEventNumber())),
-            new Codec<>(3, AppendBlock.class, in -> new AppendBlock(in.uuid(), in.rest()), (c, out) -> out.uuid(
-                            c.writerId())
-                    .rest(c.data())),
+            new Codec<>(
+                    3,
+                    AppendBlock.class,
+                    in -> new AppendBlock(in.uuid(), in.rest()),
+                    (c, out) -> out.uuid(c.writerId()).rest(c.data())),
             new Codec<>(
                     4,
                     AppendBlockEnd.class,

@@ -81,24 +81,31 @@ final class SegmentCodecs {
                             .i8(c.scaleType())
                             .utf(c.delegationToken())
                             .i64(c.rolloverSizeBytes())),
-            new Codec<>(21, SegmentCreated.class, in -> new SegmentCreated(in.i64(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())),
-            new Codec<>(28, SealSegment.class, in -> new SealSegment(in.i64(), in.utf(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())
-                    .utf(c.delegationToken())),
-            new Codec<>(29, SegmentSealed.class, in -> new SegmentSealed(in.i64(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())),
+            new Codec<>(
+                    21,
+                    SegmentCreated.class,
+                    in -> new SegmentCreated(in.i64(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment())),
+            new Codec<>(
+                    28,
+                    SealSegment.class,
+                    in -> new SealSegment(in.i64(), in.utf(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment()).utf(c.delegationToken())),
+            new Codec<>(
+                    29,
+                    SegmentSealed.class,
+                    in -> new SegmentSealed(in.i64(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment())),
             new Codec<>(
                     30,
                     DeleteSegment.class,
                     in -> new DeleteSegment(in.i64(), in.utf(), in.utf()),
                     (c, out) -> out.i64(c.requestId()).utf(c.segment()).utf(c.delegationToken())),
-            new Codec<>(31, SegmentDeleted.class, in -> new SegmentDeleted(in.i64(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())),
+            new Codec<>(
+                    31,
+                    SegmentDeleted.class,
+                    in -> new SegmentDeleted(in.i64(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment())),
             new Codec<>(
                     32,
                     UpdateSegmentPolicy.class,
@@ -121,9 +128,11 @@ final class SegmentCodecs {
                             .utf(c.segment())
                             .uuid(c.attributeId())
                             .utf(c.delegationToken())),
-            new Codec<>(35, SegmentAttribute.class, in -> new SegmentAttribute(in.i64(), in.i64()), (c, out) -> out.i64(
-                            c.requestId())
-                    .i64(c.value())),
+            new Codec<>(
+                    35,
+                    SegmentAttribute.class,
+                    in -> new SegmentAttribute(in.i64(), in.i64()),
+                    (c, out) -> out.i64(c.requestId()).i64(c.value())),
             new Codec<>(
                     36,
                     UpdateSegmentAttribute.class,
@@ -147,9 +156,11 @@ final class SegmentCodecs {
                             .utf(c.segment())
                             .i64(c.truncationOffset())
                             .utf(c.delegationToken())),
-            new Codec<>(39, SegmentTruncated.class, in -> new SegmentTruncated(in.i64(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())),
+            new Codec<>(
+                    39,
+                    SegmentTruncated.class,
+                    in -> new SegmentTruncated(in.i64(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment())),
             new Codec<>(
                     40,
                     CreateTransientSegment.class,

@@ -80,9 +80,11 @@ final class TableCodecs {
                             .utf(c.delegationToken())
                             .keys(c.keys())
                             .i64(c.tableSegmentOffset())),
-            new Codec<>(77, TableKeysRemoved.class, in -> new TableKeysRemoved(in.i64(), in.utf()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())),
+            new Codec<>(
+                    77,
+                    TableKeysRemoved.class,
+                    in -> new TableKeysRemoved(in.i64(), in.utf()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment())),
             new Codec<>(
                     78,
                     ReadTable.class,
@@ -91,10 +93,11 @@ final class TableCodecs {
                             .utf(c.segment())
                             .utf(c.delegationToken())
                             .keys(c.keys())),
-            new Codec<>(79, TableRead.class, in -> new TableRead(in.i64(), in.utf(), in.entries()), (c, out) -> out.i64(
-                            c.requestId())
-                    .utf(c.segment())
-                    .entries(c.entries())),
+            new Codec<>(
+                    79,
+                    TableRead.class,
+                    in -> new TableRead(in.i64(), in.utf(), in.entries()),
+                    (c, out) -> out.i64(c.requestId()).utf(c.segment()).entries(c.entries())),
             new Codec<>(
                     83,
                     ReadTableKeys.class,

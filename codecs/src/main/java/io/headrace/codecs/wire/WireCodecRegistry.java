@@ -57,8 +57,11 @@ final class WireCodecRegistry {
 
     private static List<Codec<?>> general() {
         return List.of(
-                new Codec<>(-127, Hello.class, in -> new Hello(in.i32(), in.i32()), (c, out) -> out.i32(c.highVersion())
-                        .i32(c.lowVersion())),
+                new Codec<>(
+                        -127,
+                        Hello.class,
+                        in -> new Hello(in.i32(), in.i32()),
+                        (c, out) -> out.i32(c.highVersion()).i32(c.lowVersion())),
                 new Codec<>(100, KeepAlive.class, in -> KeepAlive.INSTANCE, (c, out) -> {}),
                 new Codec<>(-1, Padding.class, in -> new Padding(in.remaining()), (c, out) -> out.zeros(c.length())),
                 new Codec<>(-2, PartialEvent.class, in -> new PartialEvent(in.rest()), (c, out) -> out.rest(c.data())),

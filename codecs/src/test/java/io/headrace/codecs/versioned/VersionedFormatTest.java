@@ -78,8 +78,11 @@ final class VersionedFormatTest {
     @Test
     void toleratesUnknownAndMissingRevisions() {
         ByteBuf out = Unpooled.buffer();
-        VersionedWriter.write(out, 1, first -> first.utf("a").uuid(new UUID(1, 2)), second -> second.bool(true)
-                .i32(5));
+        VersionedWriter.write(
+                out,
+                1,
+                first -> first.utf("a").uuid(new UUID(1, 2)),
+                second -> second.bool(true).i32(5));
         out.writeByte(77);
         VersionedReader.VersionedObject object = VersionedReader.read(out, 1);
         assertThat(object.version()).isEqualTo(1);

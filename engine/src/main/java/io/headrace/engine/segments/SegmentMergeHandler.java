@@ -233,13 +233,12 @@ final class SegmentMergeHandler {
             Long earlier = updates.get(id);
             long current = earlier != null ? earlier : target.attribute(condition.attribute());
             boolean absent = current == SegmentCommand.NO_VALUE;
-            boolean satisfied =
-                    switch (condition.updateType()) {
-                        case 0 -> absent;
-                        case 2 -> absent || condition.value() > current;
-                        case 4 -> current == condition.expected();
-                        default -> true;
-                    };
+            boolean satisfied = switch (condition.updateType()) {
+                case 0 -> absent;
+                case 2 -> absent || condition.value() > current;
+                case 4 -> current == condition.expected();
+                default -> true;
+            };
             if (!satisfied) {
                 return null;
             }

@@ -217,10 +217,12 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
             turn.mustSucceed();
             tiering.onFrameLoaded(loaded.frame(), turn);
         });
-        commands.put(InternalSegmentCommand.StorageTask.class, (task, replyTo, turn) -> task.task()
-                .accept(turn));
-        commands.put(InternalSegmentCommand.WriteInline.class, (write, replyTo, turn) -> write.task()
-                .accept(turn));
+        commands.put(
+                InternalSegmentCommand.StorageTask.class,
+                (task, replyTo, turn) -> task.task().accept(turn));
+        commands.put(
+                InternalSegmentCommand.WriteInline.class,
+                (write, replyTo, turn) -> write.task().accept(turn));
         commands.put(InternalSegmentCommand.ScanSegments.class, this::scanSegments);
         commands.put(
                 InternalSegmentCommand.ExpireAttributes.class,

@@ -346,9 +346,11 @@ public final class SegmentsState {
         add(SegmentRecord.Truncate.class, this::truncate);
         add(SegmentRecord.Delete.class, (delete, frame) -> delete(getForUpdate(delete.segment(), frame), frame));
         add(SegmentRecord.Merge.class, this::merge);
-        add(SegmentRecord.SetAttribute.class, (set, frame) -> getForUpdate(set.segment(), frame)
-                .attributes
-                .set(set.idHigh(), set.idLow(), set.value(), set.time(), rowStore));
+        add(
+                SegmentRecord.SetAttribute.class,
+                (set, frame) -> getForUpdate(set.segment(), frame)
+                        .attributes
+                        .set(set.idHigh(), set.idLow(), set.value(), set.time(), rowStore));
         add(SegmentRecord.SetPolicy.class, (set, frame) -> {
             Segment segment = getForUpdate(set.segment(), frame);
             segment.scaleType = set.scaleType();

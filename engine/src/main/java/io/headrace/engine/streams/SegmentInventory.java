@@ -56,8 +56,10 @@ public final class SegmentInventory {
         this.trim = trim;
         this.state = state;
         for (ScopeData scope : state.scopes.values()) {
-            scope.tables.values().forEach(table -> KeyValueTableLifecycle.createCommands(table)
-                    .forEach(create -> otherSegments.add(create.segment())));
+            scope.tables
+                    .values()
+                    .forEach(table -> KeyValueTableLifecycle.createCommands(table)
+                            .forEach(create -> otherSegments.add(create.segment())));
         }
         state.cache.residentStreams().forEach(this::index);
     }

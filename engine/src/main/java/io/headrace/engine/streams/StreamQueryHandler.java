@@ -41,8 +41,12 @@ final class StreamQueryHandler {
                 StreamCommand.CheckStreamExists.class,
                 (query, replyTo, c) -> c.reply(replyTo, new Exists(exists(query.stream(), c.state()))));
         // A confirmed reply would make an idle partition write frames. The next owner reports an incomplete list.
-        commands.put(StreamCommand.ListDeletions.class, (query, replyTo, c) -> c.turn()
-                .reply(replyTo, c.state().deletions.since(query, c.state().owner())));
+        commands.put(
+                StreamCommand.ListDeletions.class,
+                (query, replyTo, c) -> c.turn()
+                        .reply(
+                                replyTo,
+                                c.state().deletions.since(query, c.state().owner())));
         commands.put(StreamCommand.GetStreamConfiguration.class, (query, replyTo, c) -> {
             StreamData stream = c.state().stream(query.stream());
             c.reply(

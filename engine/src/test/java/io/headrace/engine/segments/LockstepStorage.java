@@ -30,8 +30,8 @@ final class LockstepStorage {
     }
 
     private <T> T wrap(Class<T> type, T delegate) {
-        return type.cast(
-                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
                     boolean hasCallback = false;
                     for (int i = 0; i < method.getParameterCount(); i++) {
                         if (arguments[i] instanceof Callback<?> callback) {

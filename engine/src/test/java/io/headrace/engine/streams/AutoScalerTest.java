@@ -415,8 +415,9 @@ class AutoScalerTest {
         assertThat(latest(rig, 0)).isEqualTo(new None(Reason.COOLING_DOWN));
         assertThat(segmentScaling(rig, 0).next()).isEqualTo(new None(Reason.TOO_OLD));
         assertThat(rig.execute(new StreamCommand.GetScaling(new StreamName("s", "none"))))
-                .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.code())
-                        .isEqualTo(StreamReply.Code.NOT_FOUND));
+                .isInstanceOfSatisfying(
+                        StreamReply.Failed.class,
+                        failed -> assertThat(failed.code()).isEqualTo(StreamReply.Code.NOT_FOUND));
     }
 
     @Test
@@ -451,12 +452,11 @@ class AutoScalerTest {
                 long target = segments.get(rig.random.nextInt(segments.size()))
                         .segment()
                         .id();
-                SegmentLoad load =
-                        switch (rig.random.nextInt(3)) {
-                            case 0 -> hot(rig);
-                            case 1 -> low(rig);
-                            default -> idle(rig);
-                        };
+                SegmentLoad load = switch (rig.random.nextInt(3)) {
+                    case 0 -> hot(rig);
+                    case 1 -> low(rig);
+                    default -> idle(rig);
+                };
                 rig.submit(new ReportLoad(S, target, load));
                 for (int step = rig.random.nextInt(20); step > 0; step--) {
                     rig.step();

@@ -216,8 +216,9 @@ class HeapQuotaTest {
         StreamsHarness rig = new StreamsHarness(0, StreamsOptions.of(0, 1).withHeapBytes(1_500));
         rig.execute(new StreamCommand.CreateScope("s"));
         assertThat(rig.execute(createGroup("g")))
-                .isInstanceOfSatisfying(ReaderGroupCreated.class, created -> assertThat(created.status())
-                        .isEqualTo(StreamReply.CreateReaderGroupStatus.SUCCESS));
+                .isInstanceOfSatisfying(
+                        ReaderGroupCreated.class,
+                        created -> assertThat(created.status()).isEqualTo(StreamReply.CreateReaderGroupStatus.SUCCESS));
         assertThat(rig.machine.heapUsage()).isGreaterThan(1.5);
         assertThat(rig.rows(Row.WorkRow.class)).isEmpty();
     }

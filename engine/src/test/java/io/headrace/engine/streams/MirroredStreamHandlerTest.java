@@ -118,8 +118,9 @@ class MirroredStreamHandlerTest {
     void storesNoLineageBeforeUpgrade() {
         StreamsHarness rig = mirrored(FIRST);
         assertThat(applyStep(rig, new MirrorStep.Configure(fixed(2), new Lineage(5, List.of()))))
-                .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
-                        .contains("finish the upgrade"));
+                .isInstanceOfSatisfying(
+                        StreamReply.Failed.class,
+                        failed -> assertThat(failed.message()).contains("finish the upgrade"));
         assertThat(applyStep(rig, new MirrorStep.Release(StreamCut.of(Map.of(0L, 9L)))))
                 .isEqualTo(new Mirror(null, 0));
         assertThat(lineageOf(rig, S)).isNull();
@@ -133,9 +134,11 @@ class MirroredStreamHandlerTest {
         assertThat(rig.store.segments.values()).allMatch(stored -> MIRROR.equals(stored.mirror));
         assertThat(rig.execute(new StreamCommand.GetEpochs(S, 0, 250)))
                 .as("epoch creation times match the source")
-                .isInstanceOfSatisfying(StreamReply.Epochs.class, epochs -> assertThat(epochs.epochs())
-                        .extracting(StreamReply.PastEpoch::createdMillis)
-                        .containsExactly(100L, 200L));
+                .isInstanceOfSatisfying(
+                        StreamReply.Epochs.class,
+                        epochs -> assertThat(epochs.epochs())
+                                .extracting(StreamReply.PastEpoch::createdMillis)
+                                .containsExactly(100L, 200L));
     }
 
     @Test
@@ -433,8 +436,9 @@ class MirroredStreamHandlerTest {
                 .extracting("subscribers")
                 .isEqualTo(List.of("s/g"));
         assertThat(rig.execute(new StreamCommand.ListStreams("s", "", 100)))
-                .isInstanceOfSatisfying(StreamReply.NamePage.class, page -> assertThat(page.names())
-                        .containsExactly("a"));
+                .isInstanceOfSatisfying(
+                        StreamReply.NamePage.class,
+                        page -> assertThat(page.names()).containsExactly("a"));
     }
 
     private static void assertRejected(StreamReply reply, Code code, String message) {

@@ -56,8 +56,9 @@ class ReaderGroupLifecycleTest {
                 .toArray(StreamName[]::new);
 
         assertThat(withStream(1).execute(new StreamCommand.CreateReaderGroup("s", "g", configuration(0, streams))))
-                .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
-                        .contains("exceed 768 KiB", "combined stream"));
+                .isInstanceOfSatisfying(
+                        StreamReply.Failed.class,
+                        failed -> assertThat(failed.message()).contains("exceed 768 KiB", "combined stream"));
     }
 
     @Test
@@ -155,8 +156,10 @@ class ReaderGroupLifecycleTest {
                 new StreamCommand.CreateReaderGroup("s", "g", ReaderGroupConfiguration.forStreams(new UUID(3, 3), 0)));
         rig.runUntilIdle();
         assertThat(deleted.reply).isEqualTo(DeleteReaderGroupStatus.SUCCESS);
-        assertThat(again.reply).isInstanceOfSatisfying(ReaderGroupCreated.class, r -> assertThat(r.status())
-                .isEqualTo(CreateReaderGroupStatus.SUCCESS));
+        assertThat(again.reply)
+                .isInstanceOfSatisfying(
+                        ReaderGroupCreated.class,
+                        r -> assertThat(r.status()).isEqualTo(CreateReaderGroupStatus.SUCCESS));
         assertThat(subscribers(rig, S)).isEmpty();
         assertThat(rig.store.segments).containsKey("s/_RGg/1.#epoch.0").doesNotContainKey("s/_RGg/0.#epoch.0");
         assertThat(rig.execute(new StreamCommand.DeleteReaderGroup("s", "g", ID)))

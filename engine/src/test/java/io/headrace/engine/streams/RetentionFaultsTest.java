@@ -49,9 +49,11 @@ class RetentionFaultsTest {
     @Test
     @Tag("long")
     void advancesHeadUnderRandomOperations() {
-        Seeds.runFixed(40, seed -> assertThat(runRandomOperations(seed))
-                .as("seed %d", seed)
-                .isGreaterThan(2));
+        Seeds.runFixed(
+                40,
+                seed -> assertThat(runRandomOperations(seed))
+                        .as("seed %d", seed)
+                        .isGreaterThan(2));
     }
 
     /** Returns how often the head has moved. */

@@ -131,12 +131,11 @@ class ScaleRuleTest {
         "10.01, ABOVE_TARGET"
     })
     void requiresFullMeasurementWindow(double age, Reason reason) {
-        SegmentLoad load =
-                switch ((int) age) {
-                    case 2 -> load(51, 10, 10, 10, age);
-                    case 5 -> load(10, 21, 10, 10, age);
-                    default -> load(10, 10, 11, 10, age);
-                };
+        SegmentLoad load = switch ((int) age) {
+            case 2 -> load(51, 10, 10, 10, age);
+            case 5 -> load(10, 21, 10, 10, age);
+            default -> load(10, 10, 11, 10, age);
+        };
         ScaleLimits limits = new ScaleLimits(LIMITS.windows(), MINUTE, 10 * MINUTE, 10 * MINUTE);
         assertThat(ScaleRule.decide(new ScaleRule.View(epoch, policy, cold), id(1, 0), load, limits, NOW)
                         .reason())

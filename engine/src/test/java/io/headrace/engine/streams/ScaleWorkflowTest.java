@@ -209,8 +209,9 @@ class ScaleWorkflowTest {
         StreamsHarness.ReplyCaptor<StreamReply> seal = rig.submit(new StreamCommand.SealStream(S));
         rig.runUntilIdle();
         assertThat(same.reply).isEqualTo(first.reply);
-        assertThat(conflicting.reply).isInstanceOfSatisfying(ScaleStarted.class, s -> assertThat(s.status())
-                .isEqualTo(ScaleStatus.FAILURE));
+        assertThat(conflicting.reply)
+                .isInstanceOfSatisfying(
+                        ScaleStarted.class, s -> assertThat(s.status()).isEqualTo(ScaleStatus.FAILURE));
         assertThat(seal.reply).isEqualTo(StreamReply.UpdateStreamStatus.SUCCESS);
         assertThat(rig.store.get(segment(2, 1)).sealed).isTrue();
     }

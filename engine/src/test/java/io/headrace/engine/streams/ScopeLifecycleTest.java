@@ -61,8 +61,9 @@ class ScopeLifecycleTest {
                 new StreamCommand.CreateReaderGroup("s", "a_b", group));
         for (StreamCommand command : commands) {
             assertThat(rig.execute(command))
-                    .isInstanceOfSatisfying(StreamReply.Failed.class, failed -> assertThat(failed.message())
-                            .contains("finish the upgrade"));
+                    .isInstanceOfSatisfying(
+                            StreamReply.Failed.class,
+                            failed -> assertThat(failed.message()).contains("finish the upgrade"));
         }
 
         rig.machine.setUpgraded(() -> true);

@@ -189,8 +189,9 @@ class StreamLifecycleWorkflowsTest {
                 new StreamCommand.CreateTransaction(MISSING, 10_000),
                 new StreamCommand.NoteTimestamp(MISSING, "w", 1, EpochExamples.cut(0, 0)),
                 new StreamCommand.GetEpochSegments(S, 1))) {
-            assertThat(rig.execute(query)).isInstanceOfSatisfying(Failed.class, f -> assertThat(f.code())
-                    .isEqualTo(Code.NOT_FOUND));
+            assertThat(rig.execute(query))
+                    .isInstanceOfSatisfying(
+                            Failed.class, f -> assertThat(f.code()).isEqualTo(Code.NOT_FOUND));
         }
         assertThat(rig.execute(new StreamCommand.UpdateStream(MISSING, fixed(1))))
                 .isEqualTo(UpdateStreamStatus.STREAM_NOT_FOUND);

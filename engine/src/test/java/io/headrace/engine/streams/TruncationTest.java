@@ -126,8 +126,9 @@ class TruncationTest {
             new StreamCommand.GetSegmentsBetween(S, epoch1, cut(id(0, 0), 0, id(1, 0), 0)),
             new StreamCommand.GetSegmentsBetween(S, cut(id(8, 8), 0), StreamCut.UNBOUNDED),
         }) {
-            assertThat(rig.execute(query)).isInstanceOfSatisfying(Failed.class, f -> assertThat(f.code())
-                    .isEqualTo(Code.INVALID_ARGUMENT));
+            assertThat(rig.execute(query))
+                    .isInstanceOfSatisfying(
+                            Failed.class, f -> assertThat(f.code()).isEqualTo(Code.INVALID_ARGUMENT));
         }
         assertThat(rig.execute(new StreamCommand.IsStreamCutValid(S, epoch1))).isEqualTo(new Valid(true));
         assertThat(rig.execute(new StreamCommand.IsStreamCutValid(S, cut(id(8, 8), 0))))

@@ -303,8 +303,9 @@ class TableTest {
         assertThat(execute(fixed, new TableCommand.ReadPage(true, first.token(), NONE, NONE, 1)))
                 .isInstanceOf(TableReply.BadArgument.class);
         assertThat(execute(fixed, new TableCommand.ReadPage(false, NONE, text("aab"), text("b"), 9)))
-                .isInstanceOfSatisfying(TableReply.Page.class, page -> assertThat(page.entries())
-                        .containsExactly(entry("aab", 21, "")));
+                .isInstanceOfSatisfying(
+                        TableReply.Page.class,
+                        page -> assertThat(page.entries()).containsExactly(entry("aab", 21, "")));
     }
 
     @Test
@@ -351,8 +352,9 @@ class TableTest {
         }
         assertThat(page(fixed, NONE, "", "", 9).entries()).hasSize(4);
         assertThat(execute(fixed, new TableCommand.ReadPage(false, NONE, NONE, NONE, 9)))
-                .isInstanceOfSatisfying(TableReply.Page.class, page -> assertThat(page.entries())
-                        .hasSize(9));
+                .isInstanceOfSatisfying(
+                        TableReply.Page.class,
+                        page -> assertThat(page.entries()).hasSize(9));
     }
 
     @Test

@@ -90,9 +90,10 @@ class BatchTest {
         writeThreeEpochs(client);
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
         List<SegmentRange> ranges = ranges(client, StreamCut.UNBOUNDED, StreamCut.UNBOUNDED);
-        assertThat(ranges).extracting(SegmentRange::getEndOffset).satisfies(ends -> assertThat(
-                        ends.stream().mapToLong(end -> end).sum())
-                .isEqualTo(120));
+        assertThat(ranges)
+                .extracting(SegmentRange::getEndOffset)
+                .satisfies(ends ->
+                        assertThat(ends.stream().mapToLong(end -> end).sum()).isEqualTo(120));
         assertThat(read(client, ranges)).hasSize(4).doesNotHaveDuplicates();
     }
 

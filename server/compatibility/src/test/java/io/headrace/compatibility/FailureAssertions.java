@@ -56,7 +56,8 @@ final class FailureAssertions {
     /** Asserts that the call either returns or fails with exhausted retries, rather than hanging. */
     static void assertTerminates(ThrowingCallable call) {
         assertThat(catchThrowable(call))
-                .satisfiesAnyOf(thrown -> assertThat(thrown).isNull(), thrown -> assertThat(thrown)
-                        .isInstanceOf(RetriesExhaustedException.class));
+                .satisfiesAnyOf(
+                        thrown -> assertThat(thrown).isNull(),
+                        thrown -> assertThat(thrown).isInstanceOf(RetriesExhaustedException.class));
     }
 }

@@ -237,10 +237,12 @@ class PermissionsTest extends SecuredServerTestBase {
         assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.readAll(1, "secret"));
         StreamCut tail = admin.streams().fetchStreamInfo(scope, "t").join().getTailStreamCut();
         assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.streams().truncateStream(scope, "t", tail));
-        assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient
-                .controller()
-                .startScale(readerClient.scopedStream("t"), List.of(0L), Map.of(0.0, 0.5, 0.5, 1.0))
-                .join());
+        assertStatus(
+                Status.Code.PERMISSION_DENIED,
+                () -> readerClient
+                        .controller()
+                        .startScale(readerClient.scopedStream("t"), List.of(0L), Map.of(0.0, 0.5, 0.5, 1.0))
+                        .join());
         assertStatus(Status.Code.PERMISSION_DENIED, () -> readerClient.streams().sealStream(scope, "t"));
         assertStatus(
                 Status.Code.PERMISSION_DENIED, () -> readerClient.streams().updateStream(scope, "t", Client.fixed(2)));

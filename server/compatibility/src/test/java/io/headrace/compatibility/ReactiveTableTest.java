@@ -49,11 +49,12 @@ class ReactiveTableTest {
         client.createScope();
         List<String[]> put = PeerProcess.run(client, "table-put", "t", keys(200).toArray());
         KeyValueTable table = open(client);
-        assertThat(IntStream.range(0, put.size()).filter(i -> !table.get(key(put.get(i)[0]))
-                        .join()
-                        .getVersion()
-                        .toString()
-                        .equals(put.get(i)[1])))
+        assertThat(IntStream.range(0, put.size())
+                        .filter(i -> !table.get(key(put.get(i)[0]))
+                                .join()
+                                .getVersion()
+                                .toString()
+                                .equals(put.get(i)[1])))
                 .isEmpty();
         assertClientsAgree(client, table, keys(200));
 

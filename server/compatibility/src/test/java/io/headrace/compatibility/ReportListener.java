@@ -50,12 +50,11 @@ public final class ReportListener implements TestExecutionListener {
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-        Outcome outcome =
-                switch (result.getStatus()) {
-                    case SUCCESSFUL -> Outcome.PASS;
-                    case ABORTED -> Outcome.NOT_RUN;
-                    case FAILED -> Outcome.FAIL;
-                };
+        Outcome outcome = switch (result.getStatus()) {
+            case SUCCESSFUL -> Outcome.PASS;
+            case ABORTED -> Outcome.NOT_RUN;
+            case FAILED -> Outcome.FAIL;
+        };
         record(test, outcome);
         if (result.getStatus() == Status.FAILED && test.isContainer()) {
             outcomes.merge("(setup)", Outcome.FAIL, Outcome::worse);

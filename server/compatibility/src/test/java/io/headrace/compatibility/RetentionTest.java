@@ -402,9 +402,11 @@ class RetentionTest {
     }
 
     private static void awaitDeleted(SegmentMetadataClient segment) {
-        eventually("segment deletion", () -> segment.getSegmentInfo()
-                .handle((info, error) -> error != null)
-                .join());
+        eventually(
+                "segment deletion",
+                () -> segment.getSegmentInfo()
+                        .handle((info, error) -> error != null)
+                        .join());
         assertThat(awaitFailure(segment.getSegmentInfo())).isInstanceOf(NoSuchSegmentException.class);
     }
 }

@@ -58,8 +58,10 @@ public final class BookieHealthServer {
     }
 
     private void scheduleCertificatePoll() {
-        vertx.setTimer(CERTIFICATE_POLL_MILLIS, id -> vertx.executeBlocking(Executors.callable(certificates::poll))
-                .onComplete(done -> scheduleCertificatePoll()));
+        vertx.setTimer(
+                CERTIFICATE_POLL_MILLIS,
+                id -> vertx.executeBlocking(Executors.callable(certificates::poll))
+                        .onComplete(done -> scheduleCertificatePoll()));
     }
 
     /**
@@ -103,13 +105,15 @@ public final class BookieHealthServer {
                                         .put("problems", problems(current))
                                         .put("syncMillis", current.syncMillis())));
             case "/metrics" ->
-                ifAuthenticated(request, () -> vertx.executeBlocking(metrics::text)
-                        .onComplete(
-                                text -> request.response()
-                                        .putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE)
-                                        .end(text),
-                                cause -> HttpResponses.problem(
-                                        request, 500, "failed to collect the metrics: " + cause)));
+                ifAuthenticated(
+                        request,
+                        () -> vertx.executeBlocking(metrics::text)
+                                .onComplete(
+                                        text -> request.response()
+                                                .putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE)
+                                                .end(text),
+                                        cause -> HttpResponses.problem(
+                                                request, 500, "failed to collect the metrics: " + cause)));
             default -> HttpResponses.problem(request, 404, "no resource exists at this path");
         }
     }

@@ -33,9 +33,10 @@ public final class ClusterProblems {
         List<ReportedProblem> problems = new ArrayList<>();
         Map<ReportedProblem, List<String>> reporters = new LinkedHashMap<>();
         admin.reports().forEach((node, report) -> {
-            report.problems().forEach(problem -> reporters
-                    .computeIfAbsent(problem, key -> new ArrayList<>())
-                    .add(node));
+            report.problems()
+                    .forEach(problem -> reporters
+                            .computeIfAbsent(problem, key -> new ArrayList<>())
+                            .add(node));
             if (System.currentTimeMillis() - report.writtenMillis() > MAX_REPORT_AGE.toMillis()) {
                 problems.add(new ReportedProblem(
                         "report_outdated",

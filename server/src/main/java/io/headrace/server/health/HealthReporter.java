@@ -110,8 +110,10 @@ public final class HealthReporter {
         tier2.claim()
                 .failure()
                 .ifPresent(error -> problems.add(new Problem(Problem.Kind.STORAGE_FAILS, "long-term storage", error)));
-        tier2.retainedFiles().ifPresent(files -> files.problems()
-                .forEach((subject, error) -> problems.add(new Problem(Problem.Kind.CLEANING_BLOCKED, subject, error))));
+        tier2.retainedFiles()
+                .ifPresent(files -> files.problems()
+                        .forEach((subject, error) ->
+                                problems.add(new Problem(Problem.Kind.CLEANING_BLOCKED, subject, error))));
         sources.forEach(source -> problems.addAll(source.get()));
         return problems;
     }

@@ -102,12 +102,13 @@ public final class HealthServer {
         });
         router.get("/health/live", Operation.CONNECT)
                 .handler(context -> HttpResponses.json(context.request(), 200, new JsonObject().put("status", "live")));
-        router.get("/metrics", Operation.MONITOR).handler(context -> vertx.executeBlocking(metrics::get)
-                .onSuccess(text -> {
-                    context.response().putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE);
-                    var unused = HttpResponses.end(context.request(), text);
-                })
-                .onFailure(context::fail));
+        router.get("/metrics", Operation.MONITOR)
+                .handler(context -> vertx.executeBlocking(metrics::get)
+                        .onSuccess(text -> {
+                            context.response().putHeader(HttpHeaders.CONTENT_TYPE, Metrics.CONTENT_TYPE);
+                            var unused = HttpResponses.end(context.request(), text);
+                        })
+                        .onFailure(context::fail));
         PravegaHealthRoutes.mount(router, () -> report.get().healthy());
 
         router.errorHandler(

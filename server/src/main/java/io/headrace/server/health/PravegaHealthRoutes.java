@@ -19,13 +19,17 @@ final class PravegaHealthRoutes {
     static void mount(ApiRouter router, BooleanSupplier isReady) {
         router.get("/ping", Operation.CONNECT)
                 .handler(context -> context.response().end());
-        serve(router, "/v1/health", Operation.CONNECT, () -> new JsonObject()
-                .put("name", "controller")
-                .put("status", status(isReady))
-                .put("readiness", isReady.getAsBoolean())
-                .put("liveness", true)
-                .put("details", new JsonObject())
-                .put("children", new JsonObject()));
+        serve(
+                router,
+                "/v1/health",
+                Operation.CONNECT,
+                () -> new JsonObject()
+                        .put("name", "controller")
+                        .put("status", status(isReady))
+                        .put("readiness", isReady.getAsBoolean())
+                        .put("liveness", true)
+                        .put("details", new JsonObject())
+                        .put("children", new JsonObject()));
         serve(router, "/v1/health/details", Operation.ADMINISTER, JsonObject::new);
         serve(router, "/v1/health/status", Operation.CONNECT, () -> status(isReady));
         serve(router, "/v1/health/readiness", Operation.CONNECT, isReady::getAsBoolean);
@@ -37,9 +41,10 @@ final class PravegaHealthRoutes {
     }
 
     private static void serve(ApiRouter router, String path, Operation operation, Supplier<Object> body) {
-        router.get(path, operation).handler(context -> context.response()
-                .putHeader("Content-Type", "application/json")
-                .putHeader("Cache-Control", "no-store")
-                .end(Json.encode(body.get())));
+        router.get(path, operation)
+                .handler(context -> context.response()
+                        .putHeader("Content-Type", "application/json")
+                        .putHeader("Cache-Control", "no-store")
+                        .end(Json.encode(body.get())));
     }
 }

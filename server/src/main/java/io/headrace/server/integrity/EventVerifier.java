@@ -62,10 +62,13 @@ public final class EventVerifier {
         if (!from.segment.isEmpty()) {
             return walk(from, selection);
         }
-        return segments.list(partition, from.segmentId).compose(listed -> holdsEvents(listed.name(), selection)
-                .compose(isChecked -> isChecked
-                        ? walk(new Position(from.segmentId, from.offset, listed.name(), listed.nextId()), selection)
-                        : Future.succeededFuture(Position.of(listed.nextId(), 0))));
+        return segments.list(partition, from.segmentId)
+                .compose(listed -> holdsEvents(listed.name(), selection)
+                        .compose(isChecked -> isChecked
+                                ? walk(
+                                        new Position(from.segmentId, from.offset, listed.name(), listed.nextId()),
+                                        selection)
+                                : Future.succeededFuture(Position.of(listed.nextId(), 0))));
     }
 
     private Future<Position> walk(Position from, Selection selection) {

@@ -64,8 +64,9 @@ public final class ClusterOperations {
             ClusterView view = admin.view();
             out.printf("cluster %s: %d nodes%n%n", cluster.id(), view.nodes().size());
             Map<String, List<String>> owned = new TreeMap<>();
-            view.owners().forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
-                    .add(partition));
+            view.owners()
+                    .forEach((partition, node) -> owned.computeIfAbsent(node, key -> new ArrayList<>())
+                            .add(partition));
             out.printf("%-20s %6s  %-22s %s%n", "NODE", "WEIGHT", "CONTROLLER", "PARTITIONS");
             new TreeMap<>(view.nodes())
                     .values()

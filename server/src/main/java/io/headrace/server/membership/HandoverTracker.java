@@ -42,8 +42,10 @@ public final class HandoverTracker {
             boolean stays =
                     view.ownerOf(partition).filter(node -> node.weight() > 0).isPresent();
             if (hasSuccessor && !stays) {
-                inProgress.computeIfAbsent(partition, name -> new CompletableFuture<Void>()
-                        .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS));
+                inProgress.computeIfAbsent(
+                        partition,
+                        name -> new CompletableFuture<Void>()
+                                .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS));
             } else {
                 CompletableFuture<Void> handover = inProgress.remove(partition);
                 if (handover != null) {

@@ -152,8 +152,8 @@ public final class GroupSupervisor implements AutoCloseable {
         if (local == null) {
             return Single.just(List.of());
         }
-        return Single.create(
-                emitter -> local.submit(new StreamCommand.ListReaderGroups(after, PAGE_SIZE), new ReplyTo<>() {
+        return Single.create(emitter ->
+                local.submit(new StreamCommand.ListReaderGroups(after, PAGE_SIZE), new ReplyTo<>() {
                     @Override
                     public void reply(StreamReply reply) {
                         emitter.onSuccess(reply instanceof ReaderGroupNames page ? page.names() : List.of());

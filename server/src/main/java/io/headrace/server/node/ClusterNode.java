@@ -218,9 +218,10 @@ public final class ClusterNode {
         listeners.redirectSocketsWhile(detector::hasBrokenLink);
         WorkerRouter workers = listeners.shareWorkerPools(vertx, self.node(), all.state::view);
         logs.setRecoveryListener(host::reopenFailed);
-        logs.prober().setLostHosts(name -> detector.failures().values().stream()
-                .anyMatch(failure ->
-                        !failure.isRefusal() && failure.address().host().equals(name)));
+        logs.prober()
+                .setLostHosts(name -> detector.failures().values().stream()
+                        .anyMatch(failure ->
+                                !failure.isRefusal() && failure.address().host().equals(name)));
         PartitionOwnershipManager keeper = createKeeper(vertx, self.node(), registry, partitions, host);
         fenced.keeper = keeper::onFenced;
         FormationGate formation = new FormationGate(

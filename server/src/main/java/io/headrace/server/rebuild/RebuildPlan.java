@@ -91,8 +91,9 @@ final class RebuildPlan implements AutoCloseable {
         }
         for (int i = 0; i < inventories.size(); i++) {
             boolean metadataRebuilt = rebuilt.contains(streamsNames.get(i));
-            inventories.get(i).forEachExpected(expected -> ownerOf(expected.name())
-                    .reconcile(expected, metadataRebuilt));
+            inventories
+                    .get(i)
+                    .forEachExpected(expected -> ownerOf(expected.name()).reconcile(expected, metadataRebuilt));
             abortIncompleteTransactions(i);
         }
         for (SegmentInventory inventory : inventories) {

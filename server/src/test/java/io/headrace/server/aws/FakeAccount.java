@@ -54,10 +54,12 @@ final class FakeAccount implements ProgramRunner, DeploymentProbe {
                         + "', 'Parameters': [{'ParameterKey': 'ForceUpdate', 'ParameterValue': '"
                         + (isForced ? "yes" : "no") + "'}]}]}"));
         operations.put("get-parameter", request -> error("ParameterNotFound"));
-        operations.put("get-secret-value", request -> Optional.ofNullable(
-                        secrets.get(request.getString("SecretId") + request.getString("VersionId", "")))
-                .map(value -> ok(JsonObject.of("SecretString", value)))
-                .orElse(error("ResourceNotFoundException")));
+        operations.put(
+                "get-secret-value",
+                request -> Optional.ofNullable(
+                                secrets.get(request.getString("SecretId") + request.getString("VersionId", "")))
+                        .map(value -> ok(JsonObject.of("SecretString", value)))
+                        .orElse(error("ResourceNotFoundException")));
         operations.put("put-secret-value", request -> {
             secrets.put(
                     request.getString("SecretId") + request.getString("ClientRequestToken", ""),

@@ -46,17 +46,18 @@ final class DeadLetterCommandsTest extends CommandTest {
     private void writeLetters(String origin, String... values) {
 
         client.writer(StreamName.of(failed), Serializers.utf8())
-                .writeAll(Flowable.fromArray(values).map(value -> StreamRecord.of(value)
-                        .withKey("k")
-                        .withTimestamp(TIME)
-                        .withHeaders(new DeadLetter(
-                                        new EventPointer(origin + "/0.#epoch.0", value.charAt(0), 9),
-                                        scope + "/g",
-                                        3,
-                                        "no\nstock",
-                                        TIME)
-                                .headers())
-                        .withHeader(TRACE)))
+                .writeAll(Flowable.fromArray(values)
+                        .map(value -> StreamRecord.of(value)
+                                .withKey("k")
+                                .withTimestamp(TIME)
+                                .withHeaders(new DeadLetter(
+                                                new EventPointer(origin + "/0.#epoch.0", value.charAt(0), 9),
+                                                scope + "/g",
+                                                3,
+                                                "no\nstock",
+                                                TIME)
+                                        .headers())
+                                .withHeader(TRACE)))
                 .blockingAwait();
     }
 

@@ -172,8 +172,9 @@ final class GroupCommandsTest extends CommandTest {
             SubscriberAwaiter.await(slow, 1).assertValueCount(1);
             Disposable checkpoint = group.checkpoint("c").subscribe(done -> {}, cause -> {});
             JsonObject described = eventually(
-                    "a pending checkpoint", this::describe, state -> !state.getJsonArray("pendingCheckpoints")
-                            .isEmpty());
+                    "a pending checkpoint",
+                    this::describe,
+                    state -> !state.getJsonArray("pendingCheckpoints").isEmpty());
             assertThat(described.getJsonArray("segments"))
                     .extracting(segment -> ((JsonObject) segment).getString("reader"))
                     .containsExactly("slow");

@@ -36,9 +36,11 @@ final class TableSegmentFixture {
     static void createDeletable(TestServer server, String segment) {
         TableEntry entry = new TableEntry(new TableKey(Unpooled.copyInt(1), 0), Unpooled.copyInt(2));
         Iterator<List<TableEntry>> pages = List.of(List.of(entry)).iterator();
-        call(server, target -> target.createTableSegment(segment, 0)
-                .compose(created -> target.copy(
-                        segment, () -> Future.succeededFuture(pages.hasNext() ? pages.next() : List.of()))));
+        call(
+                server,
+                target -> target.createTableSegment(segment, 0)
+                        .compose(created -> target.copy(
+                                segment, () -> Future.succeededFuture(pages.hasNext() ? pages.next() : List.of()))));
     }
 
     static void delete(TestServer server, String segment) {

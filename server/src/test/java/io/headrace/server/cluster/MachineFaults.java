@@ -455,14 +455,18 @@ final class MachineFaults {
     }
 
     private void beginStorageOutage() throws Exception {
-        eventually("a checkpoint exists", () -> !cluster.storage()
-                .list("checkpoints/checkpoints/segments-*/*.manifest")
-                .isEmpty());
+        eventually(
+                "a checkpoint exists",
+                () -> !cluster.storage()
+                        .list("checkpoints/checkpoints/segments-*/*.manifest")
+                        .isEmpty());
         for (TestMember machine : machines) {
             dropStorageTraffic(machine);
         }
-        oracle.await("all nodes report the outage", () -> cluster.view().nodes().values().stream()
-                .allMatch(node -> node.faults().contains(NodeFault.STORAGE.label())));
+        oracle.await(
+                "all nodes report the outage",
+                () -> cluster.view().nodes().values().stream()
+                        .allMatch(node -> node.faults().contains(NodeFault.STORAGE.label())));
         oracle.beginRound();
     }
 

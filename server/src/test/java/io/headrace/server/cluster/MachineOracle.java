@@ -114,9 +114,11 @@ final class MachineOracle implements AutoCloseable {
 
     /** Requires a problem that names the machine, in the list that {@code doctor} and {@code cluster status} print. */
     void awaitReport(TestMember machine, String kinds) throws Exception {
-        await(kinds + " names " + machine.host(), () -> problems().stream()
-                .anyMatch(problem -> problem.kind().matches(kinds)
-                        && problem.message().matches(".*\\b" + machine.host() + "\\b.*")));
+        await(
+                kinds + " names " + machine.host(),
+                () -> problems().stream()
+                        .anyMatch(problem -> problem.kind().matches(kinds)
+                                && problem.message().matches(".*\\b" + machine.host() + "\\b.*")));
     }
 
     List<ReportedProblem> problems() {

@@ -180,9 +180,10 @@ final class ManyStreamsIT {
                 new Random().ints(SAMPLE, 0, streams), IntStream.range(streams - CONCURRENCY, streams));
         Flowable.fromStream(sample.boxed())
                 .flatMapSingle(
-                        number -> store.read(name(number)).doOnSuccess(read -> assertThat(read.events())
-                                .map(Event::value)
-                                .containsExactly(event(number))),
+                        number -> store.read(name(number))
+                                .doOnSuccess(read -> assertThat(read.events())
+                                        .map(Event::value)
+                                        .containsExactly(event(number))),
                         false,
                         CONCURRENCY / 8)
                 .ignoreElements()

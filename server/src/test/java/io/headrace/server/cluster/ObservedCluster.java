@@ -250,9 +250,10 @@ final class ObservedCluster extends ProcessCluster {
 
     /** No process may exit because of a fault in another. */
     void assertAllRunning() {
-        startedProcesses().forEach(member -> assertThat(process(member).isAlive())
-                .as("%s is running", member)
-                .isTrue());
+        startedProcesses()
+                .forEach(member -> assertThat(process(member).isAlive())
+                        .as("%s is running", member)
+                        .isTrue());
     }
 
     /** Starts a stopped process and blocks until it is serving. */
@@ -266,8 +267,9 @@ final class ObservedCluster extends ProcessCluster {
         super.awaitServing(member);
         switch (member.kind()) {
             case ZOOKEEPER ->
-                eventually(member + " has joined the ensemble", () -> modeOf(member)
-                        .isPresent());
+                eventually(
+                        member + " has joined the ensemble",
+                        () -> modeOf(member).isPresent());
             case BOOKIE -> {}
             case NODE ->
                 awaitView(member + " is registered", view -> view.nodes().containsKey(member.host()));

@@ -38,15 +38,21 @@ final class SharedStorageFaults {
     static List<FaultType> all() {
         List<FaultType> faults = new ArrayList<>();
         for (FileDamage damage : FileDamage.values()) {
-            faults.add(new FaultType(damage + CHUNK, Layer.CLUSTER, context -> context.coldStreams()
-                    .damageNext(damage)));
+            faults.add(new FaultType(
+                    damage + CHUNK,
+                    Layer.CLUSTER,
+                    context -> context.coldStreams().damageNext(damage)));
             faults.add(new FaultType(
                     damage + "-checkpoint", Layer.CLUSTER, context -> damageCheckpoints(context, damage)));
         }
-        faults.add(outage("killed-hdfs", storage -> storage.hdfs().close(), storage -> storage.hdfs()
-                .restart()));
-        faults.add(outage("stopped-hdfs", storage -> storage.hdfs().signal("STOP"), storage -> storage.hdfs()
-                .signal("CONT")));
+        faults.add(outage(
+                "killed-hdfs",
+                storage -> storage.hdfs().close(),
+                storage -> storage.hdfs().restart()));
+        faults.add(outage(
+                "stopped-hdfs",
+                storage -> storage.hdfs().signal("STOP"),
+                storage -> storage.hdfs().signal("CONT")));
         faults.add(outage("restarted-namenode", command(Command.STOP_NAMENODE), command(Command.START_NAMENODE)));
         faults.add(outage("restarted-datanode", command(Command.STOP_DATANODE), command(Command.START_DATANODE)));
         faults.add(outage("hdfs-safe-mode", safeMode(SafeModeAction.ENTER), safeMode(SafeModeAction.LEAVE)));

@@ -54,8 +54,9 @@ final class HealthServerTest {
         Router router = Router.router(vertx);
 
         ApiRouter api = new ApiRouter(router, vertx, AccessService.OPEN);
-        router.get("/socket").handler(HttpAuthHandler::admitUpgrade).handler(context -> context.request()
-                .toWebSocket());
+        router.get("/socket")
+                .handler(HttpAuthHandler::admitUpgrade)
+                .handler(context -> context.request().toWebSocket());
         HealthServer.mount(api, vertx, () -> new HealthServer.Report(true, new JsonObject()), () -> "");
         GatewayVerticle gateway = new GatewayVerticle(
                 new GatewayVerticle.SharedListener(

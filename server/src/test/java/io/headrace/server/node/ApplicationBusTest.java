@@ -87,12 +87,14 @@ final class ApplicationBusTest {
         eventually("all nodes reach the application", () -> publishers.size() == nodes.size());
         JsonObject batch = JsonObject.of("stream", "s/bus", "producer", "p", "sequence", event + 1)
                 .put("events", JsonArray.of(JsonObject.of("text", "event-" + event)));
-        eventually("the application reaches a bridge", () -> application
-                .eventBus()
-                .request("headrace.append", batch, new DeliveryOptions().setSendTimeout(10_000))
-                .map(true)
-                .otherwise(false)
-                .await());
+        eventually(
+                "the application reaches a bridge",
+                () -> application
+                        .eventBus()
+                        .request("headrace.append", batch, new DeliveryOptions().setSendTimeout(10_000))
+                        .map(true)
+                        .otherwise(false)
+                        .await());
     }
 
     private void awaitHazelcast(Predicate<JsonObject> expected) {

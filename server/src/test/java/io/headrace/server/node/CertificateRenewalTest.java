@@ -63,8 +63,9 @@ final class CertificateRenewalTest {
             Certificate first = presented(ca, base);
 
             age = Duration.ofDays(600);
-            eventually("the listener has a new certificate", () -> !presented(ca, base)
-                    .equals(first));
+            eventually(
+                    "the listener has a new certificate",
+                    () -> !presented(ca, base).equals(first));
             assertThat(get(ca, base + "/health").body()).doesNotContain("certificate_expiring");
 
             Files.delete(directory.resolve("security/authority.p12"));

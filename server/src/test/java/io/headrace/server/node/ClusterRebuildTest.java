@@ -338,8 +338,9 @@ final class ClusterRebuildTest {
                 .contains(id + " is aborted");
 
         cluster.startNode();
-        eventually("the transaction is removed", () -> !cluster.expect(0, "transaction list shop/orders --open")
-                .contains(id.toString()));
+        eventually(
+                "the transaction is removed",
+                () -> !cluster.expect(0, "transaction list shop/orders --open").contains(id.toString()));
         assertThat(cluster.expect(0, "read shop/orders")).isEqualTo(events(0, 100));
         cluster.expect(0, "verify");
     }

@@ -220,8 +220,10 @@ public final class InProcessCluster implements AutoCloseable {
 
     /** Repeats a command until its output contains the text. */
     Result awaitOutput(String command, String text) {
-        return eventually(command + " prints " + text, () -> run(command, ""), result -> result.output()
-                .contains(text));
+        return eventually(
+                command + " prints " + text,
+                () -> run(command, ""),
+                result -> result.output().contains(text));
     }
 
     void createStream(String stream) {

@@ -188,8 +188,9 @@ final class NodesTest {
                 List<String> recoveries = recoveryTimes(a);
 
                 proxy.block();
-                eventually("the partitions are suspended", () -> get(a.http() + "/health")
-                        .contains("\"suspended\""));
+                eventually(
+                        "the partitions are suspended",
+                        () -> get(a.http() + "/health").contains("\"suspended\""));
                 var written = writer.write("key", "during").toFuture();
                 proxy.unblock();
 

@@ -139,11 +139,10 @@ public final class ArchiveClaim {
 
     private Optional<String> rejection(GuardedStorage.Change change, String chunk) {
         boolean isOwn = chunk.startsWith(ownPrefix);
-        boolean isAllowed =
-                switch (change) {
-                    case WRITE, SEAL -> isOwn;
-                    case DELETE -> held && (isOwn || inherited.contains(chunk) || isEarlierPoint(chunk));
-                };
+        boolean isAllowed = switch (change) {
+            case WRITE, SEAL -> isOwn;
+            case DELETE -> held && (isOwn || inherited.contains(chunk) || isEarlierPoint(chunk));
+        };
         return isAllowed ? Optional.empty() : Optional.of("this backup holds no claim on " + chunk);
     }
 

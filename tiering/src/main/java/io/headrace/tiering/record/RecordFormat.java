@@ -80,19 +80,18 @@ final class RecordFormat {
         int type = buffer.getUnsignedByte(index + 1);
         long offset = buffer.getLong(index + 2);
         int length = buffer.getInt(index + 10);
-        boolean fits =
-                switch (type) {
-                    case BYTES, COMPRESSED -> length <= remainingInBlock(offset);
-                    case REFERENCES -> length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES;
-                    case LABEL -> length >= Integer.BYTES && length <= ChunkLabel.MAX_BYTES_PER_CHUNK;
-                    case CONTENTS, CONTENTS_WITH_USAGE -> true;
-                    default ->
-                        throw new StorageException(
-                                StorageException.Kind.BAD_REQUEST,
-                                "chunk " + new String(name, StandardCharsets.UTF_8) + " has a record of unknown type "
-                                        + type
-                                        + ", which a newer version of Headrace has written: upgrade this server");
-                };
+        boolean fits = switch (type) {
+            case BYTES, COMPRESSED -> length <= remainingInBlock(offset);
+            case REFERENCES -> length % RANGE_BYTES == 0 && length / RANGE_BYTES <= BLOCK_BYTES;
+            case LABEL -> length >= Integer.BYTES && length <= ChunkLabel.MAX_BYTES_PER_CHUNK;
+            case CONTENTS, CONTENTS_WITH_USAGE -> true;
+            default ->
+                throw new StorageException(
+                        StorageException.Kind.BAD_REQUEST,
+                        "chunk " + new String(name, StandardCharsets.UTF_8) + " has a record of unknown type "
+                                + type
+                                + ", which a newer version of Headrace has written: upgrade this server");
+        };
         return fits && offset >= 0 && length > 0 ? new Header(type, offset, length, buffer.getInt(index + 14)) : null;
     }
 

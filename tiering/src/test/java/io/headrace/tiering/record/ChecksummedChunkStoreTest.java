@@ -220,8 +220,9 @@ class ChecksummedChunkStoreTest {
         memory.put(A, Unpooled.copiedBuffer(new RecordFormat(A).header(RecordFormat.COMPRESSED, 0, body), body));
 
         assertThatThrownBy(() -> read(0, 100))
-                .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.corruptRangeStart())
-                        .isZero());
+                .isInstanceOfSatisfying(
+                        StorageException.class,
+                        e -> assertThat(e.corruptRangeStart()).isZero());
     }
 
     @Test

@@ -65,15 +65,14 @@ class ReferenceReadTest extends RetainedStorageFixture {
                     : Math.max(0, random.nextInt(5) * BLOCK_BYTES + random.nextInt(3) - 1);
             int length = 1 + random.nextInt(Math.min(size - offset, 1 << random.nextInt(21)));
             int capacity = length + 5;
-            ByteBuf into =
-                    switch (i % 3) {
-                        case 0 -> PooledByteBufAllocator.DEFAULT.heapBuffer(capacity, capacity);
-                        case 1 -> PooledByteBufAllocator.DEFAULT.directBuffer(capacity, capacity);
-                        default ->
-                            Unpooled.wrappedBuffer(
-                                    Unpooled.wrappedBuffer(new byte[capacity - capacity / 2]),
-                                    Unpooled.directBuffer(capacity / 2).writeZero(capacity / 2));
-                    };
+            ByteBuf into = switch (i % 3) {
+                case 0 -> PooledByteBufAllocator.DEFAULT.heapBuffer(capacity, capacity);
+                case 1 -> PooledByteBufAllocator.DEFAULT.directBuffer(capacity, capacity);
+                default ->
+                    Unpooled.wrappedBuffer(
+                            Unpooled.wrappedBuffer(new byte[capacity - capacity / 2]),
+                            Unpooled.directBuffer(capacity / 2).writeZero(capacity / 2));
+            };
             assertReads(opened.storage(), A, offset, into.setIndex(5, 5));
         }
         assertReads(A, 0, size);

@@ -156,9 +156,11 @@ class RetainedFileManagerTest extends RetainedStorageFixture {
         assertThat(manager().problems()).isEmpty();
         assertReads(A, 0, 100);
         assertReads(A, 200, 100);
-        assertThatThrownBy(() -> assertReads(A, 0, 300)).isInstanceOfSatisfying(StorageException.class, e -> assertThat(
-                        List.of(e.corruptRangeStart(), e.corruptRangeEnd()))
-                .containsExactly(100L, 200L));
+        assertThatThrownBy(() -> assertReads(A, 0, 300))
+                .isInstanceOfSatisfying(
+                        StorageException.class,
+                        e -> assertThat(List.of(e.corruptRangeStart(), e.corruptRangeEnd()))
+                                .containsExactly(100L, 200L));
     }
 
     @ParameterizedTest

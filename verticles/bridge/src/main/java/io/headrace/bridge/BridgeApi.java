@@ -167,12 +167,14 @@ final class BridgeApi {
     private Future<Void> register(String address, Function<JsonBody, Future<JsonObject>> handler) {
         return context.owner()
                 .eventBus()
-                .consumer(address, message -> Future.succeededFuture(message)
-                        .compose(request -> handle(request, handler))
-                        .onComplete(message::reply, cause -> {
-                            ProblemException problem = toProblem(cause);
-                            message.fail(problem.status(), problem.getMessage());
-                        }))
+                .consumer(
+                        address,
+                        message -> Future.succeededFuture(message)
+                                .compose(request -> handle(request, handler))
+                                .onComplete(message::reply, cause -> {
+                                    ProblemException problem = toProblem(cause);
+                                    message.fail(problem.status(), problem.getMessage());
+                                }))
                 .completion();
     }
 

@@ -130,10 +130,11 @@ final class BridgeNotifier {
     private Single<List<StateNotification>> streamQuery(StreamName stream) {
         Administration admin = client.administration();
         return admin.identity(stream)
-                .flatMap(before -> admin.currentSegments(stream).flatMap(segments -> admin.identity(stream)
-                        .flatMap(after -> after.equals(before)
-                                ? Single.just(List.of(scaling(stream, after, segments)))
-                                : streamQuery(stream))));
+                .flatMap(before -> admin.currentSegments(stream)
+                        .flatMap(segments -> admin.identity(stream)
+                                .flatMap(after -> after.equals(before)
+                                        ? Single.just(List.of(scaling(stream, after, segments)))
+                                        : streamQuery(stream))));
     }
 
     private static StateNotification scaling(StreamName stream, StreamIdentity identity, List<StreamSegment> segments) {

@@ -203,12 +203,11 @@ public final class AccessControl implements AccessService, AutoCloseable {
             AccountEditor editor = new AccountEditor(store);
             change.applyTo(editor);
             for (Document document : editor.changedDocuments()) {
-                WatchedFile<?> file =
-                        switch (document) {
-                            case ACCOUNTS -> accounts;
-                            case SIGNING_KEYS -> keys;
-                            case QUOTAS -> quotas;
-                        };
+                WatchedFile<?> file = switch (document) {
+                    case ACCOUNTS -> accounts;
+                    case SIGNING_KEYS -> keys;
+                    case QUOTAS -> quotas;
+                };
                 // The store has replaced the file atomically.
                 reload(file, true);
             }

@@ -230,8 +230,9 @@ final class AccessControlTest {
         Map.of("anna:b", "user:anna", "secret:b", "nobody", "secret", "nobody")
                 .forEach((text, user) -> assertThatThrownBy(() -> logIn(basic(text)))
                         .cause()
-                        .isInstanceOfSatisfying(LoginFailedException.class, failure -> assertThat(failure.user())
-                                .isEqualTo(user)));
+                        .isInstanceOfSatisfying(
+                                LoginFailedException.class,
+                                failure -> assertThat(failure.user()).isEqualTo(user)));
     }
 
     /** Each check occupies one of a few threads for hundreds of milliseconds, so attempts queue up or are rejected. */
@@ -386,8 +387,9 @@ final class AccessControlTest {
 
         assertThatThrownBy(() -> logIn(sentBeforePause))
                 .cause()
-                .isInstanceOfSatisfying(LoginFailedException.class, e -> assertThat(e.reason())
-                        .isEqualTo(LoginFailedException.Reason.EXPIRED_NODE_TOKEN));
+                .isInstanceOfSatisfying(
+                        LoginFailedException.class,
+                        e -> assertThat(e.reason()).isEqualTo(LoginFailedException.Reason.EXPIRED_NODE_TOKEN));
         assertThat(logIn(access.nodeCredentials())).isNotNull();
     }
 }

@@ -102,8 +102,9 @@ final class IdentityProviderTest {
         assertThatThrownBy(() -> logIn(token).get())
                 .isInstanceOf(ExecutionException.class)
                 .cause()
-                .isInstanceOfSatisfying(LoginFailedException.class, failure -> assertThat(failure.reason())
-                        .isEqualTo(reason));
+                .isInstanceOfSatisfying(
+                        LoginFailedException.class,
+                        failure -> assertThat(failure.reason()).isEqualTo(reason));
     }
 
     /** Without keys the token cannot be verified, so every attempt must fail as retriable. */

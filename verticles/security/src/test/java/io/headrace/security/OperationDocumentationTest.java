@@ -45,15 +45,14 @@ final class OperationDocumentationTest {
     }
 
     private static String row(Operation operation) {
-        String required =
-                switch (operation.rule()) {
-                    case PUBLIC -> "none; no credentials";
-                    case AUTHENTICATED -> "none";
-                    case CLUSTER -> "reserved for cluster processes";
-                    case ANY_SEGMENT_ACCESS -> permissions(operation) + " or table, or `APPEND` on the stream";
-                    case READ_OR_APPEND -> permissions(operation).replace(" on the stream, ", " or ");
-                    default -> permissions(operation);
-                };
+        String required = switch (operation.rule()) {
+            case PUBLIC -> "none; no credentials";
+            case AUTHENTICATED -> "none";
+            case CLUSTER -> "reserved for cluster processes";
+            case ANY_SEGMENT_ACCESS -> permissions(operation) + " or table, or `APPEND` on the stream";
+            case READ_OR_APPEND -> permissions(operation).replace(" on the stream, ", " or ");
+            default -> permissions(operation);
+        };
         return "| %s | %s | %s |\n"
                 .formatted(
                         operation.description(),

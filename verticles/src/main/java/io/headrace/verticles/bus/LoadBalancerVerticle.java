@@ -52,8 +52,9 @@ public final class LoadBalancerVerticle extends VerticleBase implements ClusterR
         vertx.setTimer(interval.toMillis(), timer -> {
             scheduleRound();
             NodeLoad load = sampler.get();
-            coordinator.activeNode().ifPresent(node -> vertx.eventBus()
-                    .send(ClusteredVertx.address(LOAD, node), load.toJson()));
+            coordinator
+                    .activeNode()
+                    .ifPresent(node -> vertx.eventBus().send(ClusteredVertx.address(LOAD, node), load.toJson()));
             coordinator.balance();
         });
     }

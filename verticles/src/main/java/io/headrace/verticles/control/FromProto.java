@@ -56,14 +56,13 @@ final class FromProto {
     }
 
     private static ScalingPolicy scaling(io.headrace.codecs.control.ScalingPolicy policy) {
-        ScalingPolicy.Type type =
-                switch (policy.getScaleType()) {
-                    case FIXED_NUM_SEGMENTS -> ScalingPolicy.Type.FIXED_NUM_SEGMENTS;
-                    case BY_RATE_IN_KBYTES_PER_SEC -> ScalingPolicy.Type.BY_RATE_IN_KBYTES_PER_SEC;
-                    case BY_RATE_IN_EVENTS_PER_SEC -> ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC;
-                    case UNRECOGNIZED ->
-                        throw new IllegalArgumentException("unknown scaling policy " + policy.getScaleTypeValue());
-                };
+        ScalingPolicy.Type type = switch (policy.getScaleType()) {
+            case FIXED_NUM_SEGMENTS -> ScalingPolicy.Type.FIXED_NUM_SEGMENTS;
+            case BY_RATE_IN_KBYTES_PER_SEC -> ScalingPolicy.Type.BY_RATE_IN_KBYTES_PER_SEC;
+            case BY_RATE_IN_EVENTS_PER_SEC -> ScalingPolicy.Type.BY_RATE_IN_EVENTS_PER_SEC;
+            case UNRECOGNIZED ->
+                throw new IllegalArgumentException("unknown scaling policy " + policy.getScaleTypeValue());
+        };
         return new ScalingPolicy(type, policy.getTargetRate(), policy.getScaleFactor(), policy.getMinNumSegments());
     }
 

@@ -100,9 +100,10 @@ final class TableProcedures {
         KVTablesInScopeResponse.Builder response = KVTablesInScopeResponse.newBuilder()
                 .setStatus(KVTablesInScopeResponse.Status.valueOf(page.status().name()))
                 .setContinuationToken(ToProto.token(page.token()));
-        page.names().forEach(name -> response.addKvtablesBuilder()
-                .setScope(request.getScope().getScope())
-                .setKvtName(name));
+        page.names()
+                .forEach(name -> response.addKvtablesBuilder()
+                        .setScope(request.getScope().getScope())
+                        .setKvtName(name));
         return response.build();
     }
 }

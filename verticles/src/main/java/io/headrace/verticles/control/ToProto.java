@@ -84,9 +84,10 @@ final class ToProto {
      */
     static SegmentsAtTime head(StreamInfo stream, StreamCut cut) {
         SegmentsAtTime.Builder head = SegmentsAtTime.newBuilder();
-        cut.offsets().forEach((id, offset) -> head.addSegmentsBuilder()
-                .setSegmentId(segmentId(stream, id))
-                .setOffset(Math.max(0, offset)));
+        cut.offsets()
+                .forEach((id, offset) -> head.addSegmentsBuilder()
+                        .setSegmentId(segmentId(stream, id))
+                        .setOffset(Math.max(0, offset)));
         return head.build();
     }
 
@@ -107,9 +108,10 @@ final class ToProto {
         Lineage lineage = reply.lineage();
         if (lineage != null) {
             var proto = config.getLineageBuilder().setHistory(lineage.history());
-            lineage.forks().forEach(fork -> proto.addForksBuilder()
-                    .setHistory(fork.history())
-                    .putAllEnd(fork.end().offsets()));
+            lineage.forks()
+                    .forEach(fork -> proto.addForksBuilder()
+                            .setHistory(fork.history())
+                            .putAllEnd(fork.end().offsets()));
         }
         return config.build();
     }

@@ -180,9 +180,10 @@ final class TransactionProcedures {
 
     private static ListCompletedTxnResponse toListCompletedResponse(StreamReply.CompletedTransactions reply) {
         ListCompletedTxnResponse.Builder response = ListCompletedTxnResponse.newBuilder();
-        reply.transactions().forEach((id, committed) -> response.addResponseBuilder()
-                .setTxnId(ToProto.transaction(id))
-                .setStatus(committed ? TxnResponse.Status.COMMITTED : TxnResponse.Status.ABORTED));
+        reply.transactions()
+                .forEach((id, committed) -> response.addResponseBuilder()
+                        .setTxnId(ToProto.transaction(id))
+                        .setStatus(committed ? TxnResponse.Status.COMMITTED : TxnResponse.Status.ABORTED));
         return response.build();
     }
 }

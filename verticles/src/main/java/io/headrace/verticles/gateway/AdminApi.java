@@ -101,9 +101,10 @@ public final class AdminApi {
             String path,
             Operation operation,
             Function<RoutingContext, Future<ApiResponse>> handler) {
-        router.route(method, path, operation).handler(context -> handler.apply(context)
-                .onSuccess(response -> respond(context, response))
-                .onFailure(context::fail));
+        router.route(method, path, operation)
+                .handler(context -> handler.apply(context)
+                        .onSuccess(response -> respond(context, response))
+                        .onFailure(context::fail));
     }
 
     private static void respond(RoutingContext context, ApiResponse response) {

@@ -174,12 +174,11 @@ public final class ApiRouter implements Handler<HttpServerRequest> {
 
     /** Only a {@code POST} that creates or administers its target may name it in the body instead. */
     private static void checkParameters(HttpMethod method, String path, Operation operation) {
-        List<String> required =
-                switch (operation.target()) {
-                    case SERVER, ACCOUNT, SUBJECT -> List.of();
-                    case SCOPE -> List.of(":scope");
-                    case STREAM, GROUP, TABLE -> List.of(":scope", ":" + nameParameter(operation));
-                };
+        List<String> required = switch (operation.target()) {
+            case SERVER, ACCOUNT, SUBJECT -> List.of();
+            case SCOPE -> List.of(":scope");
+            case STREAM, GROUP, TABLE -> List.of(":scope", ":" + nameParameter(operation));
+        };
         boolean isNamedInBody = method.equals(HttpMethod.POST) && operation.isAuthorizedByParent();
         if (!isNamedInBody && !List.of(path.split("/", -1)).containsAll(required)) {
             throw new IllegalArgumentException(

@@ -23,8 +23,12 @@ final class LoginRoutes {
     }
 
     void mount(AdminApi api, ApiRouter router) {
-        api.route(router, HttpMethod.GET, LOGIN, Operation.CONNECT, context -> auth.identify(context)
-                .map(principal -> describePrincipal(context, principal)));
+        api.route(
+                router,
+                HttpMethod.GET,
+                LOGIN,
+                Operation.CONNECT,
+                context -> auth.identify(context).map(principal -> describePrincipal(context, principal)));
         api.route(router, HttpMethod.POST, LOGIN, Operation.CONNECT, this::logIn);
         api.route(router, HttpMethod.DELETE, LOGIN, Operation.CONNECT, this::logOut);
     }

@@ -225,12 +225,11 @@ final class NameSearch {
 
         private void visit(String listed) {
             String name = kind == Kind.GROUP ? Names.groupOf(listed) : listed;
-            Resource resource =
-                    switch (kind) {
-                        case STREAM -> Resource.stream(scope, name);
-                        case GROUP -> Resource.readerGroup(scope, name);
-                        case TABLE -> Resource.table(scope, name);
-                    };
+            Resource resource = switch (kind) {
+                case STREAM -> Resource.stream(scope, name);
+                case GROUP -> Resource.readerGroup(scope, name);
+                case TABLE -> Resource.table(scope, name);
+            };
             if (Authorizer.isVisible(principal, resource)) {
                 lastVisible = listed;
                 String full = (scope + "/" + name).toLowerCase(Locale.ROOT);

@@ -68,25 +68,24 @@ final class StreamRoutes {
         boolean all = "true".equals(AdminApi.parameter(context, "showInternalStreams"));
         String prefix = AdminApi.parameter(context, "prefix");
         NameRange range = all ? new NameRange(prefix, true) : NameRange.of(prefix);
-        Function<String, Future<Page>> names =
-                switch (AdminApi.parameter(context, "filter_type")) {
-                    case "" -> token -> visible.streams(range, scope, token);
-                    case "showInternalStreams" -> {
-                        if (!prefix.isEmpty() && !prefix.startsWith("_")) {
-                            throw ProblemException.badField(
-                                    "prefix",
-                                    "must start with an underscore to match internal streams, got \"" + prefix + "\"");
-                        }
-                        yield token -> visible.streams(NameRange.of(prefix.isEmpty() ? "_" : prefix), scope, token);
-                    }
-                    case "tag" -> {
-                        String tag = AdminApi.parameter(context, "filter_value");
-                        yield token -> visible.streamsWithTag(tag, range, scope, token);
-                    }
-                    default ->
-                        throw ProblemException.badRequest("filter_type must be tag or showInternalStreams, got \""
-                                + AdminApi.parameter(context, "filter_type") + "\"");
-                };
+        Function<String, Future<Page>> names = switch (AdminApi.parameter(context, "filter_type")) {
+            case "" -> token -> visible.streams(range, scope, token);
+            case "showInternalStreams" -> {
+                if (!prefix.isEmpty() && !prefix.startsWith("_")) {
+                    throw ProblemException.badField(
+                            "prefix",
+                            "must start with an underscore to match internal streams, got \"" + prefix + "\"");
+                }
+                yield token -> visible.streams(NameRange.of(prefix.isEmpty() ? "_" : prefix), scope, token);
+            }
+            case "tag" -> {
+                String tag = AdminApi.parameter(context, "filter_value");
+                yield token -> visible.streamsWithTag(tag, range, scope, token);
+            }
+            default ->
+                throw ProblemException.badRequest("filter_type must be tag or showInternalStreams, got \""
+                        + AdminApi.parameter(context, "filter_type") + "\"");
+        };
         boolean withDetails = wantsDetails(context);
         return list(
                 name -> describeListed(new StreamName(scope, name), withDetails),

@@ -83,8 +83,9 @@ final class TicketRoutes {
         grants.forEach(grant -> authorize(context, grant));
         TicketSubject holder =
                 new TicketSubject(HttpAuthHandler.principalOf(context).id(), subject);
-        return Future.all(grants.stream().map(this::bind).toList()).compose(bound -> logouts.admit(holder)
-                .map(revocation -> sign(context, subject, quota, revocation, bound.list(), seconds)));
+        return Future.all(grants.stream().map(this::bind).toList())
+                .compose(bound -> logouts.admit(holder)
+                        .map(revocation -> sign(context, subject, quota, revocation, bound.list(), seconds)));
     }
 
     private Future<ApiResponse> issueForStream(RoutingContext context) {

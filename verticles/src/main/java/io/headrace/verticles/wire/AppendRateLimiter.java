@@ -57,8 +57,8 @@ final class AppendRateLimiter {
             }
             periodBytes += bytes;
             long cost = TimeUnit.SECONDS.toNanos(bytes) / rate;
-            long due = dueNanos.updateAndGet(
-                    last -> now + Math.min(PERIOD_NANOS, Math.max(-CREDIT_NANOS, last - now) + cost));
+            long due = dueNanos.updateAndGet(last ->
+                    now + Math.min(PERIOD_NANOS, Math.max(-CREDIT_NANOS, last - now) + cost));
             return periodBytes <= ALLOWANCE_BYTES ? 0 : TimeUnit.NANOSECONDS.toMillis(Math.max(0, due - now));
         }
     }

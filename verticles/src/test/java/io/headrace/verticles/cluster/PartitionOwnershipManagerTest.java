@@ -56,9 +56,10 @@ final class PartitionOwnershipManagerTest {
                 cluster.startNode("node-" + cluster.members.size());
             }
             cluster.settle();
-            assertThat(cluster.members.values()).allSatisfy(member -> assertThat(member.open.keySet())
-                    .filteredOn(partition -> partition.startsWith("segments"))
-                    .hasSizeBetween(256 / size, 256 / size + 1));
+            assertThat(cluster.members.values())
+                    .allSatisfy(member -> assertThat(member.open.keySet())
+                            .filteredOn(partition -> partition.startsWith("segments"))
+                            .hasSizeBetween(256 / size, 256 / size + 1));
         }
         cluster.members.values().stream().limit(5).forEach(cluster::expire);
         cluster.settle();
@@ -435,8 +436,10 @@ final class PartitionOwnershipManagerTest {
                 case 5 -> all.forEach(member -> member.checkDiskFailures(random));
                 case 6, 7, 8 -> balance();
                 case 9, 10 ->
-                    all.stream().filter(member -> random.nextInt(3) == 0).forEach(member -> IntStream.range(0, 8)
-                            .forEach(second -> member.check(Set.of(NodeFault.BOOKIES))));
+                    all.stream()
+                            .filter(member -> random.nextInt(3) == 0)
+                            .forEach(member ->
+                                    IntStream.range(0, 8).forEach(second -> member.check(Set.of(NodeFault.BOOKIES))));
                 case 11 -> {
                     // A wrong verdict, with or without the eviction.
                     if (!all.isEmpty()) {
@@ -506,9 +509,10 @@ final class PartitionOwnershipManagerTest {
                     AssignmentPlanner.targets(partitions, new ClusterView(0, nodes, Map.of(), Map.of(), assignment));
             assertThat(expected.keySet()).containsAll(partitions.all().toList());
             Map<String, String> found = new TreeMap<>();
-            members.values().forEach(member -> member.open.keySet().forEach(name -> {
-                assertThat(found.put(name, member.id)).as(name).isNull();
-            }));
+            members.values()
+                    .forEach(member -> member.open.keySet().forEach(name -> {
+                        assertThat(found.put(name, member.id)).as(name).isNull();
+                    }));
             assertThat(found).isEqualTo(expected);
             assertThat(members.values()).allMatch(member -> member.suspended.isEmpty());
         }

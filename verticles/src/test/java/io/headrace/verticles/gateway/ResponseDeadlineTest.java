@@ -178,8 +178,9 @@ final class ResponseDeadlineTest {
         assertThat(send("GET", "never").statusCode()).isEqualTo(503);
         RoutingContext late = pending.take();
         Promise<Void> dropped = Promise.promise();
-        late.vertx().runOnContext(nothing -> HttpResponses.json(late.request(), 200, new JsonObject())
-                .onComplete(dropped));
+        late.vertx()
+                .runOnContext(nothing -> HttpResponses.json(late.request(), 200, new JsonObject())
+                        .onComplete(dropped));
         var unused = dropped.future().await(HANG_SECONDS, TimeUnit.SECONDS);
         assertThat(send("GET", "wrong").statusCode()).isEqualTo(400);
     }

@@ -110,8 +110,10 @@ final class HazelcastOptionsTest {
     }
 
     private static void awaitClusterSize(List<HazelcastInstance> members, int size) {
-        eventually("each member sees " + size + " members", () -> members.stream()
-                .allMatch(member -> member.getCluster().getMembers().size() == size));
+        eventually(
+                "each member sees " + size + " members",
+                () -> members.stream()
+                        .allMatch(member -> member.getCluster().getMembers().size() == size));
     }
 
     private static Object roundTrip(Object value) {

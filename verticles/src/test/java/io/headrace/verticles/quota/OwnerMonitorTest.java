@@ -78,8 +78,9 @@ final class OwnerMonitorTest {
             assertThat(usage.acquireOutbound().isGranted()).isFalse();
         }
         sample(100);
-        assertThat(events).hasSize(20).allMatch(event -> event.reason()
-                .startsWith("outbound quota exceeded for user:site/line?"));
+        assertThat(events)
+                .hasSize(20)
+                .allMatch(event -> event.reason().startsWith("outbound quota exceeded for user:site/line?"));
     }
 
     @Test

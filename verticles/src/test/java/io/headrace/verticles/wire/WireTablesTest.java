@@ -251,8 +251,9 @@ final class WireTablesTest {
         client.assertReply(new GetTableSegmentInfo(ID, FIXED, ""), new TableSegmentInfo(ID, FIXED, 0, 63, 2, 3));
         client.assertReply(new GetTableSegmentInfo(ID, HASHED, ""), new TableSegmentInfo(ID, HASHED, 0, 0, 0, 0));
         assertThat(client.call(new GetStreamSegmentInfo(ID, FIXED, "")))
-                .isInstanceOfSatisfying(StreamSegmentInfo.class, info -> assertThat(info.writeOffset())
-                        .isEqualTo(63));
+                .isInstanceOfSatisfying(
+                        StreamSegmentInfo.class,
+                        info -> assertThat(info.writeOffset()).isEqualTo(63));
     }
 
     @Test
@@ -327,8 +328,9 @@ final class WireTablesTest {
         String[] keys = new String[15];
         Arrays.setAll(keys, i -> "k" + (10 + i));
         TableRead reply = (TableRead) client.call(read(FIXED, keys));
-        assertThat(reply.entries()).hasSize(15).allSatisfy(entry -> assertThat(entry.value())
-                .isEqualTo(text(large)));
+        assertThat(reply.entries())
+                .hasSize(15)
+                .allSatisfy(entry -> assertThat(entry.value()).isEqualTo(text(large)));
         TableEntry[] batch = new TableEntry[16];
         Arrays.setAll(batch, i -> entry("m" + (10 + i), ABSENT, large));
         TableEntriesUpdated stored = (TableEntriesUpdated) client.call(update(FIXED, batch));

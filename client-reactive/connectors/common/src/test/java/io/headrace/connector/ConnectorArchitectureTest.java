@@ -20,9 +20,10 @@ final class ConnectorArchitectureTest {
         try (Stream<Path> files = Files.walk(Path.of("..", module, "src", "main", "java"))) {
             sources = files.filter(Files::isRegularFile).toList();
         }
-        assertThat(sources).isNotEmpty().allSatisfy(source -> assertThat(
-                        Files.readString(source).contains("io.headrace.client.internal"))
-                .as("%s uses the client's internals", source)
-                .isFalse());
+        assertThat(sources)
+                .isNotEmpty()
+                .allSatisfy(source -> assertThat(Files.readString(source).contains("io.headrace.client.internal"))
+                        .as("%s uses the client's internals", source)
+                        .isFalse());
     }
 }

@@ -64,8 +64,9 @@ final class ScalingStepsIT {
     }
 
     static Stream<Arguments> scenarios() {
-        return Arrays.stream(Step.values()).flatMap(step -> Arrays.stream(Interruption.values())
-                .map(interruption -> Arguments.of(step, interruption)));
+        return Arrays.stream(Step.values())
+                .flatMap(step ->
+                        Arrays.stream(Interruption.values()).map(interruption -> Arguments.of(step, interruption)));
     }
 
     @ParameterizedTest

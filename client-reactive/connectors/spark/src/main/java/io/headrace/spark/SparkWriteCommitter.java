@@ -159,8 +159,9 @@ final class SparkWriteCommitter implements BatchWrite, StreamingWrite {
         Map<String, List<UUID>> all = new TreeMap<>();
         for (WriterCommitMessage message : messages) {
             if (message instanceof TaskCommitMessage task) { // null for incomplete tasks
-                task.transactions().forEach((stream, id) -> all.computeIfAbsent(stream, absent -> new ArrayList<>())
-                        .add(id));
+                task.transactions()
+                        .forEach((stream, id) -> all.computeIfAbsent(stream, absent -> new ArrayList<>())
+                                .add(id));
             }
         }
         return all;

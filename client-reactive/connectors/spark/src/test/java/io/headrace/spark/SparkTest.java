@@ -68,9 +68,10 @@ abstract class SparkTest {
 
     /** Writes {@code key:number} events for ten keys and each number in the range, in order. */
     static void write(StreamName stream, int from, int to) {
-        Flowable<String> events = Flowable.range(from, to - from).concatMapIterable(number -> IntStream.range(0, 10)
-                .mapToObj(key -> key + ":" + number)
-                .toList());
+        Flowable<String> events = Flowable.range(from, to - from)
+                .concatMapIterable(number -> IntStream.range(0, 10)
+                        .mapToObj(key -> key + ":" + number)
+                        .toList());
         CLIENT.writer(stream, Serializers.utf8())
                 .writeAll(events, SparkTest::key)
                 .blockingAwait();

@@ -163,11 +163,12 @@ public final class ArchiveSource implements MirrorSource {
 
     @Override
     public Future<Long> creationTime(StreamName stream, long segment) {
-        return lookup(contents.streams, stream).map(record -> record.history().stream()
-                .filter(epoch -> epoch.segments().stream().anyMatch(candidate -> candidate.id() == segment))
-                .findFirst()
-                .map(epoch -> epoch.createdMillis())
-                .orElse(0L));
+        return lookup(contents.streams, stream)
+                .map(record -> record.history().stream()
+                        .filter(epoch -> epoch.segments().stream().anyMatch(candidate -> candidate.id() == segment))
+                        .findFirst()
+                        .map(epoch -> epoch.createdMillis())
+                        .orElse(0L));
     }
 
     @Override

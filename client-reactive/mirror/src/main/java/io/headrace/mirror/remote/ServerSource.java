@@ -278,11 +278,12 @@ public final class ServerSource implements MirrorSource {
 
     @Override
     public Future<List<String>> segments(TableName table) {
-        return tables.segments(table).map(segments -> segments.stream()
-                .sorted(Comparator.comparingDouble(StreamSegment::low))
-                .map(segment -> SegmentName.of(table.scope(), Names.tableStream(table.name()), segment.id())
-                        .qualified())
-                .toList());
+        return tables.segments(table)
+                .map(segments -> segments.stream()
+                        .sorted(Comparator.comparingDouble(StreamSegment::low))
+                        .map(segment -> SegmentName.of(table.scope(), Names.tableStream(table.name()), segment.id())
+                                .qualified())
+                        .toList());
     }
 
     @Override

@@ -266,8 +266,9 @@ public final class ServerTarget implements MirrorTarget {
     private Future<Map<Long, Long>> openLengths(StreamName stream) {
         Map<Long, Long> lengths = new HashMap<>();
         return contents.currentSegments(stream)
-                .compose(segments -> BoundedFanOut.forEach(segments, segment -> contents.bounds(stream, segment.id())
-                        .map(found -> {
+                .compose(segments -> BoundedFanOut.forEach(
+                        segments,
+                        segment -> contents.bounds(stream, segment.id()).map(found -> {
                             found.filter(bounds -> !bounds.isSealed())
                                     .ifPresent(bounds -> lengths.put(segment.id(), bounds.end()));
                             return null;

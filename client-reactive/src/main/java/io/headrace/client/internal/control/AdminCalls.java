@@ -115,8 +115,9 @@ public final class AdminCalls {
     /** Determines why a truncation was rejected, since the controller's response does not include a reason. */
     private Future<String> rejectionReason(StreamCut cut) {
         StreamMetadataCalls streams = new StreamMetadataCalls(controller);
-        return streams.head(cut.stream()).compose(head -> streams.segmentsBetween(cut.stream(), head, Map.of())
-                .map(retained -> rejectionReason(cut, head, retained)));
+        return streams.head(cut.stream())
+                .compose(head -> streams.segmentsBetween(cut.stream(), head, Map.of())
+                        .map(retained -> rejectionReason(cut, head, retained)));
     }
 
     private static String rejectionReason(StreamCut cut, Map<Long, Long> head, List<Long> retained) {

@@ -43,9 +43,10 @@ public final class IdentityCalls {
      * segment numbers of a deleted table, so its tables always have the same identity.
      */
     public Future<StreamIdentity> of(TableName table) {
-        return fetch("getKeyValueTableIdentity", TableCalls.info(table), () -> new TableCalls(streams.controller())
-                .segments(table)
-                .map(IdentityCalls::ids));
+        return fetch(
+                "getKeyValueTableIdentity",
+                TableCalls.info(table),
+                () -> new TableCalls(streams.controller()).segments(table).map(IdentityCalls::ids));
     }
 
     /**

@@ -125,10 +125,11 @@ public final class LineageCalls {
     /** Looks up offsets in a stream, and returns them as a cut in its current history. */
     public Future<StreamCut> issue(StreamName stream, Supplier<Future<? extends Map<Long, Long>>> lookup) {
         Future<Optional<Current>> concurrent = fetch(stream);
-        return lookup.get().compose(offsets -> concurrent
-                // The offsets may follow a release that the first result precedes.
-                .compose(found -> found.isEmpty() || found.get().isMirrored ? fetch(stream) : concurrent)
-                .map(found -> new StreamCut(stream, offsets)
-                        .withHistory(found.map(Current::history).orElse(OptionalLong.empty()))));
+        return lookup.get()
+                .compose(offsets -> concurrent
+                        // The offsets may follow a release that the first result precedes.
+                        .compose(found -> found.isEmpty() || found.get().isMirrored ? fetch(stream) : concurrent)
+                        .map(found -> new StreamCut(stream, offsets)
+                                .withHistory(found.map(Current::history).orElse(OptionalLong.empty()))));
     }
 }

@@ -16,7 +16,9 @@ public final class CheckpointFormat {
 
     public static byte[] toBytes(Checkpoint checkpoint) {
         return ByteArrayCodec.write(out -> VersionedWriter.write(
-                out, VERSION, fields -> fields.utf(checkpoint.name()).map(checkpoint.cuts(), (stream, cut) -> {
+                out,
+                VERSION,
+                fields -> fields.utf(checkpoint.name()).map(checkpoint.cuts(), (stream, cut) -> {
                     fields.utf(stream);
                     CutFormat.write(fields.buffer(), cut);
                 })));

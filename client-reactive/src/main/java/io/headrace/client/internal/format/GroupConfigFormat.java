@@ -74,8 +74,8 @@ final class GroupConfigFormat {
         Map<String, Optional<StreamCut>> starts = readCuts(fields);
         Map<String, Optional<StreamCut>> ends = readCuts(fields);
         SortedMap<String, Bounds> streams = new TreeMap<>();
-        starts.forEach(
-                (stream, start) -> streams.put(stream, new Bounds(start, ends.getOrDefault(stream, Optional.empty()))));
+        starts.forEach((stream, start) ->
+                streams.put(stream, new Bounds(start, ends.getOrDefault(stream, Optional.empty()))));
         int maxCheckpoints = revision1.isPresent() ? fields.i32() : DEFAULT_MAX_CHECKPOINTS;
         Retention retention = Retention.NONE;
         long generation = -1;

@@ -89,9 +89,10 @@ public final class GroupRecordFormat {
                     (out, release) ->
                             out.utf(release.reader()).utf(release.segment()).i64(release.offset())),
             Kind.singleRevision(
-                    5, AcquireSegment.class, in -> new AcquireSegment(in.utf(), in.utf()), (out, acquire) -> out.utf(
-                                    acquire.reader())
-                            .utf(acquire.segment())),
+                    5,
+                    AcquireSegment.class,
+                    in -> new AcquireSegment(in.utf(), in.utf()),
+                    (out, acquire) -> out.utf(acquire.reader()).utf(acquire.segment())),
             new Kind<>(6, UpdateDistance.class, GroupRecordFormat::readDistance, GroupRecordFormat::writeDistance),
             new Kind<>(7, CompleteSegment.class, GroupRecordFormat::readComplete, GroupRecordFormat::writeComplete),
             new Kind<>(8, PassCheckpoint.class, GroupRecordFormat::readPass, GroupRecordFormat::writePass),

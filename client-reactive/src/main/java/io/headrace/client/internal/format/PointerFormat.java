@@ -15,9 +15,12 @@ public final class PointerFormat {
     private PointerFormat() {}
 
     public static byte[] toBytes(EventPointer pointer) {
-        return ByteArrayCodec.write(out -> VersionedWriter.write(out, VERSION, fields -> fields.utf(pointer.segment())
-                .compactLong(pointer.offset())
-                .compactInt(pointer.length())));
+        return ByteArrayCodec.write(out -> VersionedWriter.write(
+                out,
+                VERSION,
+                fields -> fields.utf(pointer.segment())
+                        .compactLong(pointer.offset())
+                        .compactInt(pointer.length())));
     }
 
     public static EventPointer fromBytes(byte[] bytes) {

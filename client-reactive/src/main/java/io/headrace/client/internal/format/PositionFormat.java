@@ -28,11 +28,13 @@ public final class PositionFormat {
     private PositionFormat() {}
 
     public static byte[] toBytes(Position position) {
-        Consumer<VersionedWriter> offsets =
-                fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
+        Consumer<VersionedWriter> offsets = fields -> fields.map(
+                position.segments(),
+                (segment, segmentPosition) -> fields.utf(segment)
                         .compactLong(segmentPosition.offset() < 0 ? FINISHED : segmentPosition.offset()));
-        Consumer<VersionedWriter> ranges =
-                fields -> fields.map(position.segments(), (segment, segmentPosition) -> fields.utf(segment)
+        Consumer<VersionedWriter> ranges = fields -> fields.map(
+                position.segments(),
+                (segment, segmentPosition) -> fields.utf(segment)
                         .f64(segmentPosition.range().map(KeyRange::low).orElse(UNKNOWN))
                         .f64(segmentPosition.range().map(KeyRange::high).orElse(UNKNOWN)));
         return ByteArrayCodec.write(out -> position.history()

@@ -138,9 +138,11 @@ final class CheckpointDispatcher<T> implements EventDispatcher<GroupEvent<T>> {
             barrier = name == null ? Barrier.LIFTED : Barrier.REACHED;
             if (name != null) {
                 // A checkpoint that is never passed would block the whole group.
-                timer = environment.schedule(timeout, () -> owner().fail(new ClosedException("checkpoint " + name
-                        + " was not passed within " + timeout.toMillis()
-                        + " ms; call AtCheckpoint.pass, or increase ConsumerOptions.ackTimeout")));
+                timer = environment.schedule(
+                        timeout,
+                        () -> owner().fail(new ClosedException("checkpoint " + name
+                                + " was not passed within " + timeout.toMillis()
+                                + " ms; call AtCheckpoint.pass, or increase ConsumerOptions.ackTimeout")));
             }
             owner().wakeSubscriber();
         }

@@ -305,14 +305,18 @@ final class DeletedDataSkipper {
     }
 
     private Future<Void> advanceToHead(StreamName stream, SortedMap<Long, Long> head) {
-        return resources.streams().identities().of(stream).compose(identity -> resources
+        return resources
                 .streams()
-                .segmentsBetween(stream, head, Map.of())
-                .compose(retained -> {
-                    Map<Long, Long> starts = new HashMap<>();
-                    retained.forEach(id -> starts.put(id, Math.max(0, head.getOrDefault(id, 0L))));
-                    return skipLostData(stream.toString(), identity, starts);
-                }));
+                .identities()
+                .of(stream)
+                .compose(identity -> resources
+                        .streams()
+                        .segmentsBetween(stream, head, Map.of())
+                        .compose(retained -> {
+                            Map<Long, Long> starts = new HashMap<>();
+                            retained.forEach(id -> starts.put(id, Math.max(0, head.getOrDefault(id, 0L))));
+                            return skipLostData(stream.toString(), identity, starts);
+                        }));
     }
 
     /**

@@ -60,10 +60,11 @@ final class EarlySuccessors {
     /** Returns the member that owns the oldest assigned, stalled segment in the stream of the given one. */
     static Optional<String> collector(GroupState state, String segment) {
         Map<Long, String> owners = new TreeMap<>();
-        state.assigned().forEach((reader, offsets) -> GroupState.inStreamOf(segment, offsets).keySet().stream()
-                .filter(name -> isStalled(state, name))
-                .forEach(
-                        name -> owners.put(SegmentName.parse(name).orElseThrow().id(), reader)));
+        state.assigned()
+                .forEach((reader, offsets) -> GroupState.inStreamOf(segment, offsets).keySet().stream()
+                        .filter(name -> isStalled(state, name))
+                        .forEach(name ->
+                                owners.put(SegmentName.parse(name).orElseThrow().id(), reader)));
         return owners.values().stream().findFirst();
     }
 }

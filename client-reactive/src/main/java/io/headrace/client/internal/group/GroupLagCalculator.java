@@ -148,9 +148,10 @@ final class GroupLagCalculator {
                 .filter(id -> offsets.getOrDefault(id, 0L) >= 0)
                 .sorted()
                 .forEach(id -> requests.add(limiter.submit(() -> range(id, offsets.getOrDefault(id, 0L)))));
-        return Future.all(requests).map(all -> requests.stream()
-                .flatMap(request -> request.result().stream())
-                .toList());
+        return Future.all(requests)
+                .map(all -> requests.stream()
+                        .flatMap(request -> request.result().stream())
+                        .toList());
     }
 
     /** Fetches a segment's unread range. The result is empty if the segment has just been deleted. */

@@ -91,13 +91,15 @@ final class GroupResetter {
                     GroupConfig target = new GroupConfig(
                             settings.apply(state), state.config().id(), expected);
                     // The first plan only keeps an invalid reset from disturbing the members.
-                    return plan(state, target, keepsPosition).compose(valid -> pause(state.config(), valid.copied)
-                            .compose(paused -> plan(paused, target, keepsPosition)
-                                    .compose(plan -> discardAmbiguousProgress(paused, plan)
-                                            .map(plan)))
-                            .compose(plan -> calls.update(group.scope(), group.name(), plan.config)
-                                    .compose(generation -> apply(plan, generation)))
-                            .recover(cause -> recover(cause).compose(resolved -> reset(settings, keepsPosition))));
+                    return plan(state, target, keepsPosition)
+                            .compose(valid -> pause(state.config(), valid.copied)
+                                    .compose(paused -> plan(paused, target, keepsPosition)
+                                            .compose(plan -> discardAmbiguousProgress(paused, plan)
+                                                    .map(plan)))
+                                    .compose(plan -> calls.update(group.scope(), group.name(), plan.config)
+                                            .compose(generation -> apply(plan, generation)))
+                                    .recover(cause ->
+                                            recover(cause).compose(resolved -> reset(settings, keepsPosition))));
                 }));
     }
 
@@ -243,20 +245,22 @@ final class GroupResetter {
 
     /** Completes a reset that the controller has stored, or else ends its pause. */
     Future<Void> resolveInterrupted() {
-        return shared.fetch().compose(state -> calls.get(group.scope(), group.name())
-                .compose(stored -> stored.generation() > state.config().generation()
-                        ? complete(state, stored)
-                        : resume(state.config())));
+        return shared.fetch()
+                .compose(state -> calls.get(group.scope(), group.name())
+                        .compose(stored -> stored.generation() > state.config().generation()
+                                ? complete(state, stored)
+                                : resume(state.config())));
     }
 
     /** Completes a reset that the controller has stored, unless its initiator does so soon. */
     Future<Void> completeIfStored() {
-        return calls.get(group.scope(), group.name()).compose(stored -> resources
-                .loop()
-                .delay(INITIATOR_DELAY)
-                .compose(elapsed -> shared.fetch())
-                .compose(state ->
-                        state.updating() && stored.generation() > state.config().generation()
+        return calls.get(group.scope(), group.name())
+                .compose(stored -> resources
+                        .loop()
+                        .delay(INITIATOR_DELAY)
+                        .compose(elapsed -> shared.fetch())
+                        .compose(state -> state.updating()
+                                        && stored.generation() > state.config().generation()
                                 ? complete(state, stored)
                                 : Future.succeededFuture()));
     }

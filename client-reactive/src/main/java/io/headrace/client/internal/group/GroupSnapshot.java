@@ -53,8 +53,9 @@ record GroupSnapshot(GroupState state, long revision, Map<String, Instant> heart
     @Override
     public SortedMap<String, SortedSet<String>> assignments() {
         SortedMap<String, SortedSet<String>> segments = new TreeMap<>();
-        state.assigned().forEach((id, offsets) -> segments.computeIfAbsent(MemberId.nameOf(id), name -> new TreeSet<>())
-                .addAll(offsets.keySet()));
+        state.assigned()
+                .forEach((id, offsets) -> segments.computeIfAbsent(MemberId.nameOf(id), name -> new TreeSet<>())
+                        .addAll(offsets.keySet()));
         return segments;
     }
 

@@ -51,9 +51,10 @@ record InitialSegments(Map<String, SegmentPosition> starts, Map<String, Long> en
                         SegmentOperations.nameOf(stream, id), new SegmentPosition(offset, Optional.empty())));
                 return null;
             }));
-            bounds.to().ifPresent(cut -> StreamCutConverter.bySegment(cut)
-                    .forEach((segment, offset) ->
-                            ends.put(segment, offset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : offset)));
+            bounds.to()
+                    .ifPresent(cut -> StreamCutConverter.bySegment(cut)
+                            .forEach((segment, offset) ->
+                                    ends.put(segment, offset == StreamCut.END_OF_SEGMENT ? Long.MAX_VALUE : offset)));
         });
         return Future.all(requests)
                 .compose(all -> {

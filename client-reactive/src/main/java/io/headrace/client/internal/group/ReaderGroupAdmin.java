@@ -138,9 +138,11 @@ public final class ReaderGroupAdmin {
     private static List<String> differences(ReaderGroupConfiguration stored, ReaderGroupConfiguration requested) {
         Map<String, Function<ReaderGroupConfiguration, Object>> fields = new LinkedHashMap<>();
         fields.put("streams", settings -> settings.streams().keySet());
-        fields.put("end cuts", settings -> settings.streams().values().stream()
-                .flatMap(bounds -> bounds.to().stream())
-                .toList());
+        fields.put(
+                "end cuts",
+                settings -> settings.streams().values().stream()
+                        .flatMap(bounds -> bounds.to().stream())
+                        .toList());
         fields.put("checkpointInterval", ReaderGroupConfiguration::checkpointInterval);
         fields.put("refreshInterval", ReaderGroupConfiguration::refreshInterval);
         fields.put("maxCheckpoints", ReaderGroupConfiguration::maxCheckpoints);

@@ -63,8 +63,9 @@ public record Replay(EventPointer letter, StreamName origin, double keyPosition)
             return Optional.empty();
         }
         try {
-            return SegmentName.parse(marker).flatMap(Replay::parse).filter(replay -> replay.marker()
-                    .equals(marker));
+            return SegmentName.parse(marker)
+                    .flatMap(Replay::parse)
+                    .filter(replay -> replay.marker().equals(marker));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
@@ -87,9 +88,10 @@ public record Replay(EventPointer letter, StreamName origin, double keyPosition)
     /** Returns the markers of a group's replays whose origin is a {@code scope/stream}. */
     static SortedMap<String, Long> markersOf(GroupState state, String stream) {
         SortedMap<String, Long> markers = new TreeMap<>(state.ends());
-        markers.keySet().removeIf(marker -> parse(marker)
-                .filter(replay -> replay.origin.toString().equals(stream))
-                .isEmpty());
+        markers.keySet()
+                .removeIf(marker -> parse(marker)
+                        .filter(replay -> replay.origin.toString().equals(stream))
+                        .isEmpty());
         return markers;
     }
 

@@ -40,13 +40,15 @@ final class StreamOutputTransactions implements OutputTransactions {
 
     @Override
     public Future<UUID> prepare(List<StreamRecord<ByteBuffer>> records, String owner, long number) {
-        return loop.toFuture(writer.begin().flatMap(transaction -> transaction
-                .writeAll(Flowable.fromIterable(records))
-                .andThen(transaction.prepare(owner, number))
-                .toSingleDefault(transaction.id())
-                // Without renewals, the lease expires. If the transaction was prepared after all, recovery aborts it.
-                .onErrorResumeNext(
-                        cause -> transaction.release().onErrorComplete().andThen(Single.error(cause)))));
+        return loop.toFuture(writer.begin()
+                .flatMap(transaction -> transaction
+                        .writeAll(Flowable.fromIterable(records))
+                        .andThen(transaction.prepare(owner, number))
+                        .toSingleDefault(transaction.id())
+                        // Without renewals, the lease expires. If the transaction was prepared after all, recovery
+                        // aborts it.
+                        .onErrorResumeNext(
+                                cause -> transaction.release().onErrorComplete().andThen(Single.error(cause)))));
     }
 
     /** Commits without an owner's number, because the stream would retain one for every session. */

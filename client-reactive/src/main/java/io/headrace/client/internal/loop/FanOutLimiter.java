@@ -23,15 +23,16 @@ public final class FanOutLimiter {
     /** Starts a call in the order of submission, and returns its result. */
     public <T> Future<T> submit(Supplier<Future<T>> call) {
         Promise<Void> turn = Promise.promise();
-        Future<T> result = turn.future().compose(started -> Future.succeededFuture()
-                .compose(nothing -> call.get())
-                .andThen(done -> {
-                    running--;
-                    if (done.failed()) {
-                        failWaiting(done.cause());
-                    }
-                    startWaiting();
-                }));
+        Future<T> result = turn.future()
+                .compose(started -> Future.succeededFuture()
+                        .compose(nothing -> call.get())
+                        .andThen(done -> {
+                            running--;
+                            if (done.failed()) {
+                                failWaiting(done.cause());
+                            }
+                            startWaiting();
+                        }));
         waiting.add(turn);
         startWaiting();
         return result;

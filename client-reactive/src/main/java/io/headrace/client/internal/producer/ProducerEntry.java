@@ -278,13 +278,14 @@ final class ProducerEntry {
     }
 
     private Future<Void> readNumber() {
-        return read(numberId).compose(found -> update(numberId, found, found).compose(confirmed -> {
-            if (confirmed) {
-                number = found == ABSENT ? 0 : found;
-                return Future.succeededFuture();
-            }
-            return readNumber();
-        }));
+        return read(numberId)
+                .compose(found -> update(numberId, found, found).compose(confirmed -> {
+                    if (confirmed) {
+                        number = found == ABSENT ? 0 : found;
+                        return Future.succeededFuture();
+                    }
+                    return readNumber();
+                }));
     }
 
     /** Records that all events up to the given sequence number are stored. */

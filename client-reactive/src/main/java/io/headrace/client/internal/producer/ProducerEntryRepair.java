@@ -53,16 +53,18 @@ final class ProducerEntryRepair {
         Set<StreamSegment> known = Set.copyOf(recorded);
         List<StreamSegment> later =
                 current.stream().filter(segment -> !known.contains(segment)).toList();
-        return highestIn(recorded).compose(inRecorded -> highestIn(later).compose(inLater -> {
-            Session session = entry.session();
-            long highest = Math.max(inRecorded, inLater);
-            if (!session.isParallel() && (session.isOpen() ? inLater : highest) > entry.number()) {
-                // Each segment may have lost its own last events, which leaves the same gaps as a parallel session.
-                boolean mayHaveGaps = recorded.size() + later.size() > 1;
-                return entry.updateSession(session.opened(StreamMetadataCalls.epochOf(recorded), mayHaveGaps));
-            }
-            return highest < entry.number() ? rewindIfLost() : Future.succeededFuture();
-        }));
+        return highestIn(recorded)
+                .compose(inRecorded -> highestIn(later).compose(inLater -> {
+                    Session session = entry.session();
+                    long highest = Math.max(inRecorded, inLater);
+                    if (!session.isParallel() && (session.isOpen() ? inLater : highest) > entry.number()) {
+                        // Each segment may have lost its own last events, which leaves the same gaps as a parallel
+                        // session.
+                        boolean mayHaveGaps = recorded.size() + later.size() > 1;
+                        return entry.updateSession(session.opened(StreamMetadataCalls.epochOf(recorded), mayHaveGaps));
+                    }
+                    return highest < entry.number() ? rewindIfLost() : Future.succeededFuture();
+                }));
     }
 
     private Future<Long> highestIn(List<StreamSegment> segments) {

@@ -51,8 +51,10 @@ final class ProducerFencer {
                     entry.isEphemeral() && session.epoch() == 0 ? recoverDeferred() : Future.succeededFuture(0L);
             return unrecorded.map(highest -> RecoveredSequence.upTo(Math.max(highest, entry.number())));
         }
-        return segmentsOf(session).compose(this::bindAll).compose(found -> entry.checkNotFenced()
-                .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
+        return segmentsOf(session)
+                .compose(this::bindAll)
+                .compose(found -> entry.checkNotFenced()
+                        .map(session.isParallel() ? found : RecoveredSequence.upTo(found.highest())));
     }
 
     /** Returns the last number that writers with a deferred entry have stored. An expired segment has none of their events left. */
@@ -80,10 +82,11 @@ final class ProducerFencer {
                                     session.epoch(), Math.max(session.epoch(), last))
                             .mapToObj(epoch -> segmentsOf(epoch, all))
                             .toList();
-                    return Future.all(epochs).map(done -> epochs.stream()
-                            .flatMap(epoch -> epoch.result().stream())
-                            .distinct()
-                            .toList());
+                    return Future.all(epochs)
+                            .map(done -> epochs.stream()
+                                    .flatMap(epoch -> epoch.result().stream())
+                                    .distinct()
+                                    .toList());
                 });
     }
 
@@ -104,9 +107,12 @@ final class ProducerFencer {
      * rather than each segment's creation epoch.
      */
     private Future<List<StreamSegment>> inferSegmentsOf(int epoch, List<Long> all) {
-        return resources.streams().epochSegments(stream, epoch).map(reported -> reported.stream()
-                .map(segment -> new StreamSegment(originalId(segment.id(), all), segment.low(), segment.high()))
-                .toList());
+        return resources
+                .streams()
+                .epochSegments(stream, epoch)
+                .map(reported -> reported.stream()
+                        .map(segment -> new StreamSegment(originalId(segment.id(), all), segment.low(), segment.high()))
+                        .toList());
     }
 
     /**

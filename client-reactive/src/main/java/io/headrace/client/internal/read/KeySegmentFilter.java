@@ -49,11 +49,12 @@ public final class KeySegmentFilter {
                         .map(found -> found.orElse(List.of()))
                         .otherwise(List.of()))
                 .toList();
-        return Future.all(epochs).map(all -> epochs.stream()
-                .flatMap(epoch -> epoch.result().stream())
-                .filter(this::excludes)
-                .map(StreamSegment::id)
-                .collect(Collectors.toSet()));
+        return Future.all(epochs)
+                .map(all -> epochs.stream()
+                        .flatMap(epoch -> epoch.result().stream())
+                        .filter(this::excludes)
+                        .map(StreamSegment::id)
+                        .collect(Collectors.toSet()));
     }
 
     /** Replaces the range of each excluded segment with an empty one at its end. Must be called on the event loop. */

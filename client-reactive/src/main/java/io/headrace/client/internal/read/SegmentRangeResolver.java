@@ -59,11 +59,12 @@ public final class SegmentRangeResolver {
                 .lineages()
                 .checkAll(supplied)
                 .compose(valid -> startOffsets(resources, stream, from))
-                .compose(starts -> endOffsets(resources, stream, end).compose(ends -> resources
-                        .streams()
-                        .segmentsBetween(stream, starts, ends)
-                        .recover(cause -> explainRejection(resources, stream, starts, cause))
-                        .compose(ids -> ranges(resources, stream, ids, starts, ends))));
+                .compose(starts -> endOffsets(resources, stream, end)
+                        .compose(ends -> resources
+                                .streams()
+                                .segmentsBetween(stream, starts, ends)
+                                .recover(cause -> explainRejection(resources, stream, starts, cause))
+                                .compose(ids -> ranges(resources, stream, ids, starts, ends))));
     }
 
     /** The controller rejects the segments of a deleted stream as it rejects any other invalid cut. */
@@ -107,9 +108,10 @@ public final class SegmentRangeResolver {
                         id,
                         starts.get(id),
                         Objects.requireNonNullElse(ends.get(id), StreamCut.END_OF_SEGMENT)))));
-        return Future.all(requests).map(ignored -> requests.stream()
-                .flatMap(request -> request.result().stream())
-                .toList());
+        return Future.all(requests)
+                .map(ignored -> requests.stream()
+                        .flatMap(request -> request.result().stream())
+                        .toList());
     }
 
     private static Future<Optional<SegmentRange>> range(

@@ -58,9 +58,10 @@ final class StartPositionResolver {
 
     static SortedMap<Long, SegmentPosition> positionsIn(Position position, StreamName stream) {
         SortedMap<Long, SegmentPosition> positions = new TreeMap<>();
-        position.segments().forEach((segment, segmentPosition) -> SegmentName.parse(segment)
-                .filter(name -> name.scopedStream().equals(stream.toString()))
-                .ifPresent(name -> positions.put(name.id(), segmentPosition)));
+        position.segments()
+                .forEach((segment, segmentPosition) -> SegmentName.parse(segment)
+                        .filter(name -> name.scopedStream().equals(stream.toString()))
+                        .ifPresent(name -> positions.put(name.id(), segmentPosition)));
         if (positions.isEmpty()) {
             throw new IllegalArgumentException("position contains no segments of stream " + stream);
         }

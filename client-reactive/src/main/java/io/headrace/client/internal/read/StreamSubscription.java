@@ -115,29 +115,31 @@ public final class StreamSubscription<T> extends LoopSubscription<Event<T>> {
     /** Fetches the event at {@code pointer}. */
     public static <T> Single<StreamRecord<T>> fetch(
             LoopResources resources, EventPointer pointer, Serializer<T> serializer, ReaderOptions options) {
-        return resources.loop().single(() -> SegmentPage.read(
-                        resources,
-                        pointer.segment(),
-                        pointer.offset(),
-                        pointer.offset() + pointer.length(),
-                        options.maxEventBytes(),
-                        pointer.length())
-                .recover(cause -> Future.failedFuture(
-                        cause instanceof TruncatedException
-                                ? new NotFoundException("event at " + pointer + " was deleted", cause)
-                                : cause))
-                .compose(page -> {
-                    if (page.events().isEmpty()) {
-                        throw new NotFoundException("no event found at " + pointer);
-                    }
-                    ByteBuffer payload = page.events().get(0).payload().nioBuffer();
-                    Future<StreamFormat> format = RecordTrailer.hasMagic(payload)
-                            ? EventDecoder.formatOf(resources, pointer.segment())
-                            : Future.succeededFuture(StreamFormat.VALUES);
-                    return format.map(found -> found == StreamFormat.RECORDS
-                            ? EventDecoder.record(serializer, pointer, payload)
-                            : StreamRecord.of(EventDecoder.value(serializer, pointer, payload)));
-                }));
+        return resources
+                .loop()
+                .single(() -> SegmentPage.read(
+                                resources,
+                                pointer.segment(),
+                                pointer.offset(),
+                                pointer.offset() + pointer.length(),
+                                options.maxEventBytes(),
+                                pointer.length())
+                        .recover(cause -> Future.failedFuture(
+                                cause instanceof TruncatedException
+                                        ? new NotFoundException("event at " + pointer + " was deleted", cause)
+                                        : cause))
+                        .compose(page -> {
+                            if (page.events().isEmpty()) {
+                                throw new NotFoundException("no event found at " + pointer);
+                            }
+                            ByteBuffer payload = page.events().get(0).payload().nioBuffer();
+                            Future<StreamFormat> format = RecordTrailer.hasMagic(payload)
+                                    ? EventDecoder.formatOf(resources, pointer.segment())
+                                    : Future.succeededFuture(StreamFormat.VALUES);
+                            return format.map(found -> found == StreamFormat.RECORDS
+                                    ? EventDecoder.record(serializer, pointer, payload)
+                                    : StreamRecord.of(EventDecoder.value(serializer, pointer, payload)));
+                        }));
     }
 
     @Override

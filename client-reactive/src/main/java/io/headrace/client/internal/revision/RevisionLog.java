@@ -91,12 +91,13 @@ public final class RevisionLog {
      * different segment.
      */
     private <R> Future<R> withSegment(Function<String, Future<R>> action) {
-        return segment().compose(name -> action.apply(name).onFailure(cause -> {
-            if (cause instanceof NotFoundException && name.equals(segment)) {
-                segment = null;
-                writer = null;
-            }
-        }));
+        return segment()
+                .compose(name -> action.apply(name).onFailure(cause -> {
+                    if (cause instanceof NotFoundException && name.equals(segment)) {
+                        segment = null;
+                        writer = null;
+                    }
+                }));
     }
 
     public Future<Revision> revision(long offset) {
@@ -108,15 +109,16 @@ public final class RevisionLog {
      * their offsets would be meaningless.
      */
     public Future<Void> verify(List<Revision> revisions) {
-        return segment().compose(name -> revisions.stream()
-                .filter(revision -> !revision.segment().equals(name))
-                .findFirst()
-                // The cached segment may itself have been deleted; fetching its offsets detects that.
-                .map(other -> offsetRange()
-                        .<Void>compose(ignored -> Future.failedFuture(
-                                new NotFoundException("revision " + other + " does not belong to segment " + name
-                                        + "; it refers to a different or deleted stream"))))
-                .orElse(Future.succeededFuture()));
+        return segment()
+                .compose(name -> revisions.stream()
+                        .filter(revision -> !revision.segment().equals(name))
+                        .findFirst()
+                        // The cached segment may itself have been deleted; fetching its offsets detects that.
+                        .map(other -> offsetRange()
+                                .<Void>compose(ignored -> Future.failedFuture(
+                                        new NotFoundException("revision " + other + " does not belong to segment "
+                                                + name + "; it refers to a different or deleted stream"))))
+                        .orElse(Future.succeededFuture()));
     }
 
     public Future<OffsetRange> offsetRange() {

@@ -297,12 +297,13 @@ public final class SharedState<S, U> {
 
     /** Restarts reading at the last snapshot, or at the oldest entry if no snapshot is marked. */
     private Future<Void> restart() {
-        return log.mark().compose(marked -> log.offsetRange().compose(range -> {
-            isStale = true;
-            mark = marked.orElse(range.start());
-            offset = Math.max(mark, range.start());
-            return readTo(range);
-        }));
+        return log.mark()
+                .compose(marked -> log.offsetRange().compose(range -> {
+                    isStale = true;
+                    mark = marked.orElse(range.start());
+                    offset = Math.max(mark, range.start());
+                    return readTo(range);
+                }));
     }
 
     private Future<Void> readTo(OffsetRange range) {

@@ -54,9 +54,12 @@ record TableLayout(TableConfiguration settings, KeyRangeMap<Partition> partition
 
     static Future<TableLayout> of(LoopResources resources, TableName table, boolean isPadded) {
         TableCalls calls = new TableCalls(resources.controller());
-        return calls.configuration(table).compose(settings -> calls.segments(table)
-                .map(segments -> new TableLayout(
-                        settings, KeyRangeMap.of(segments, segment -> partition(table, segment.id())), isPadded)));
+        return calls.configuration(table)
+                .compose(settings -> calls.segments(table)
+                        .map(segments -> new TableLayout(
+                                settings,
+                                KeyRangeMap.of(segments, segment -> partition(table, segment.id())),
+                                isPadded)));
     }
 
     private static Partition partition(TableName table, long id) {

@@ -63,10 +63,11 @@ final class DelegationTokenCache {
 
     /** Obtains a token and runs an operation. When the result completes, the token is cached even if it was evicted meanwhile. */
     <T> Future<T> withToken(SegmentName segment, Supplier<Future<T>> operation) {
-        return ensureToken(segment).compose(token -> operation.get().map(result -> {
-            cache.putIfAbsent(streamOf(segment), token);
-            return result;
-        }));
+        return ensureToken(segment)
+                .compose(token -> operation.get().map(result -> {
+                    cache.putIfAbsent(streamOf(segment), token);
+                    return result;
+                }));
     }
 
     boolean contains(SegmentName segment) {

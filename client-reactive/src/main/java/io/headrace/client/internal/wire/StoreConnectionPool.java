@@ -259,15 +259,17 @@ public final class StoreConnectionPool {
      * for such a segment, so this sends an attribute update whose condition never holds.
      */
     public Cancellable detectMirroredAfterDeadline(String segment, Consumer<HeadraceException> onMirrored) {
-        return loop.schedule(deadline, () -> connect(segment, Purpose.REQUEST)
-                .compose(connection -> connection.request(
-                        id -> new UpdateSegmentAttribute(id, segment, UNUSED_ATTRIBUTE, 0, 0, token(segment)),
-                        deadline))
-                .onSuccess(reply -> {
-                    if (isMirrored(reply)) {
-                        onMirrored.accept(toError(segment, reply));
-                    }
-                }));
+        return loop.schedule(
+                deadline,
+                () -> connect(segment, Purpose.REQUEST)
+                        .compose(connection -> connection.request(
+                                id -> new UpdateSegmentAttribute(id, segment, UNUSED_ATTRIBUTE, 0, 0, token(segment)),
+                                deadline))
+                        .onSuccess(reply -> {
+                            if (isMirrored(reply)) {
+                                onMirrored.accept(toError(segment, reply));
+                            }
+                        }));
     }
 
     private static boolean isMirrored(Reply reply) {
@@ -287,12 +289,14 @@ public final class StoreConnectionPool {
 
     /** Sends a request with retries, on the connection for {@code purpose}. */
     public Future<Reply> request(String segment, Purpose purpose, RequestFactory request) {
-        return loop.retry(deadline, remaining -> connect(segment, purpose)
-                .compose(connection -> connection.request(id -> request.create(id, token(segment)), remaining))
-                .compose(reply -> isTransient(reply)
-                        ? Future.<Reply>failedFuture(toError(segment, reply))
-                        : Future.succeededFuture(reply))
-                .onFailure(cause -> invalidateOwner(segment)));
+        return loop.retry(
+                deadline,
+                remaining -> connect(segment, purpose)
+                        .compose(connection -> connection.request(id -> request.create(id, token(segment)), remaining))
+                        .compose(reply -> isTransient(reply)
+                                ? Future.<Reply>failedFuture(toError(segment, reply))
+                                : Future.succeededFuture(reply))
+                        .onFailure(cause -> invalidateOwner(segment)));
     }
 
     /** Sends a request with retries. A reply of an unexpected type is converted to a failure by {@link #toError}. */

@@ -81,12 +81,17 @@ final class AppendLocator implements SegmentFetcher.Sink {
     private static Future<Long> length(LoopResources resources, String segment) {
         return resources
                 .loop()
-                .retry(resources.options().deadline(), timeout -> resources
-                        .stores()
-                        .request(segment, Purpose.APPEND, (id, token) -> new GetStreamSegmentInfo(id, segment, token))
-                        .compose(reply -> reply instanceof StreamSegmentInfo info
-                                ? Future.succeededFuture(info.writeOffset())
-                                : Future.<Long>failedFuture(StoreConnectionPool.toError(segment, reply))))
+                .retry(
+                        resources.options().deadline(),
+                        timeout -> resources
+                                .stores()
+                                .request(
+                                        segment,
+                                        Purpose.APPEND,
+                                        (id, token) -> new GetStreamSegmentInfo(id, segment, token))
+                                .compose(reply -> reply instanceof StreamSegmentInfo info
+                                        ? Future.succeededFuture(info.writeOffset())
+                                        : Future.<Long>failedFuture(StoreConnectionPool.toError(segment, reply))))
                 .otherwise(-1L);
     }
 

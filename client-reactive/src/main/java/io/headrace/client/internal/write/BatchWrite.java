@@ -35,8 +35,9 @@ public final class BatchWrite {
             StreamWriter writer, List<StreamRecord<T>> records, Serializer<T> serializer) {
         return records.isEmpty()
                 ? Single.just(List.of())
-                : writer.loop().createSingle(emitter -> new BatchWrite(emitter, records.size())
-                        .offer(writer, records, serializer));
+                : writer.loop()
+                        .createSingle(
+                                emitter -> new BatchWrite(emitter, records.size()).offer(writer, records, serializer));
     }
 
     private <T> void offer(StreamWriter writer, List<StreamRecord<T>> records, Serializer<T> serializer) {

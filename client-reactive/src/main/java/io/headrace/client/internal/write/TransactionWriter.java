@@ -128,21 +128,27 @@ public final class TransactionWriter {
 
     /** Commits the transaction. {@code timeMillis} may be null. */
     public Completable commit(@Nullable Long timeMillis) {
-        return events.close().andThen(resources.loop().completable(() -> calls.commit(
-                        stream, id, options.name(), timeMillis == null ? NO_TIME : timeMillis)
-                .onSuccess(done -> stopPinging())));
+        return events.close()
+                .andThen(resources
+                        .loop()
+                        .completable(() -> calls.commit(
+                                        stream, id, options.name(), timeMillis == null ? NO_TIME : timeMillis)
+                                .onSuccess(done -> stopPinging())));
     }
 
     /** Prepares the transaction; see {@link Transaction#prepare}. {@code timeMillis} may be null. */
     public Completable prepare(String owner, long number, @Nullable Long timeMillis) {
-        return events.close().andThen(resources.loop().completable(() -> calls.prepare(
-                        stream,
-                        id,
-                        owner,
-                        number,
-                        timeMillis == null ? "" : options.name(),
-                        timeMillis == null ? NO_TIME : timeMillis)
-                .onSuccess(done -> stopPinging())));
+        return events.close()
+                .andThen(resources
+                        .loop()
+                        .completable(() -> calls.prepare(
+                                        stream,
+                                        id,
+                                        owner,
+                                        number,
+                                        timeMillis == null ? "" : options.name(),
+                                        timeMillis == null ? NO_TIME : timeMillis)
+                                .onSuccess(done -> stopPinging())));
     }
 
     public Completable abort() {

@@ -90,8 +90,9 @@ public final class WriteSubscriber<T> implements FlowableSubscriber<T>, PendingE
     public static <T> Completable of(
             Publisher<? extends T> events, EventFactory<? super T> factory, StreamWriter writer) {
 
-        return writer.loop().createCompletable(emitter -> Flowable.<T>fromPublisher(events)
-                .subscribe(new WriteSubscriber<>(factory, writer, emitter)));
+        return writer.loop()
+                .createCompletable(emitter ->
+                        Flowable.<T>fromPublisher(events).subscribe(new WriteSubscriber<>(factory, writer, emitter)));
     }
 
     @Override

@@ -39,8 +39,10 @@ final class EventSequenceTest {
 
     @Test
     void rejectsSequenceGap() {
-        assertThat(accept(2).cause()).isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
-                .isZero());
+        assertThat(accept(2).cause())
+                .isInstanceOfSatisfying(
+                        OutOfSequenceException.class,
+                        gap -> assertThat(gap.last()).isZero());
         assertThat(accept(1).isComplete()).isFalse();
         assertThat(accept(3).cause()).isInstanceOf(OutOfSequenceException.class);
     }

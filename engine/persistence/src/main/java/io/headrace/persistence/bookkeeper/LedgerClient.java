@@ -176,16 +176,15 @@ final class LedgerClient {
 
     /** Converts a BookKeeper return code to a {@link LogException}. */
     static LogException toLogException(String operation, int rc) {
-        LogException.Kind kind =
-                switch (rc) {
-                    case BKException.Code.LedgerFencedException -> LogException.Kind.FENCED;
-                    case BKException.Code.NoSuchEntryException,
-                            BKException.Code.NoSuchLedgerExistsException,
-                            BKException.Code.NoSuchLedgerExistsOnMetadataServerException,
-                            BKException.Code.DigestMatchException,
-                            BKException.Code.DigestNotInitializedException -> LogException.Kind.CORRUPT;
-                    default -> LogException.Kind.UNAVAILABLE;
-                };
+        LogException.Kind kind = switch (rc) {
+            case BKException.Code.LedgerFencedException -> LogException.Kind.FENCED;
+            case BKException.Code.NoSuchEntryException,
+                    BKException.Code.NoSuchLedgerExistsException,
+                    BKException.Code.NoSuchLedgerExistsOnMetadataServerException,
+                    BKException.Code.DigestMatchException,
+                    BKException.Code.DigestNotInitializedException -> LogException.Kind.CORRUPT;
+            default -> LogException.Kind.UNAVAILABLE;
+        };
         return new LogException(kind, operation + " failed: " + BKException.getMessage(rc), BKException.create(rc));
     }
 

@@ -64,10 +64,12 @@ final class BookiePlacementTest {
 
     private void awaitEnsemble(BookKeeperMetadata metadata, int one, int other) throws IOException {
         Set<BookieId> expected = Set.of(BookieId.parse(cluster.id(one)), BookieId.parse(cluster.id(other)));
-        eventually("the log writes to " + expected, () -> metadata.ledger(currentLedger(metadata))
-                .filter(ledger -> expected.containsAll(
-                        ledger.getAllEnsembles().lastEntry().getValue()))
-                .isPresent());
+        eventually(
+                "the log writes to " + expected,
+                () -> metadata.ledger(currentLedger(metadata))
+                        .filter(ledger -> expected.containsAll(
+                                ledger.getAllEnsembles().lastEntry().getValue()))
+                        .isPresent());
     }
 
     private static long currentLedger(BookKeeperMetadata metadata) throws Exception {
@@ -191,8 +193,9 @@ final class BookiePlacementTest {
             // Existing connections stay silent, as if the bookie had returned at another address.
             network.blackhole();
             network.release(Direction.TO_SERVER);
-            eventually("all bookies are healthy", () -> store.prober().statuses().stream()
-                    .allMatch(bookie -> bookie.state() == State.HEALTHY));
+            eventually(
+                    "all bookies are healthy",
+                    () -> store.prober().statuses().stream().allMatch(bookie -> bookie.state() == State.HEALTHY));
             logs.read(log, 1, 2);
         }
     }

@@ -161,8 +161,9 @@ class LogFailoverTest {
         }
         assertThat(countAcknowledged(rejected)).isZero();
         assertThatThrownBy(() -> logs.truncate(previous, 5))
-                .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                        .isEqualTo(LogException.Kind.FENCED));
+                .isInstanceOfSatisfying(
+                        LogException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(LogException.Kind.FENCED));
         logs.read(logs.open(store), 1, 57);
     }
 
@@ -306,9 +307,11 @@ class LogFailoverTest {
 
     private void assertAppendFails(PartitionLog log, LogException.Kind kind) {
         assertThatThrownBy(() -> logs.append(log, 1))
-                .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                        .as(failure.getMessage())
-                        .isEqualTo(kind));
+                .isInstanceOfSatisfying(
+                        LogException.class,
+                        failure -> assertThat(failure.kind())
+                                .as(failure.getMessage())
+                                .isEqualTo(kind));
     }
 
     /**

@@ -65,9 +65,11 @@ final class TestLog implements AutoCloseable {
 
     void assertOpenFails(LogStore store, LogException.Kind kind) {
         assertThatThrownBy(() -> open(store))
-                .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                        .as(failure.getMessage())
-                        .isEqualTo(kind));
+                .isInstanceOfSatisfying(
+                        LogException.class,
+                        failure -> assertThat(failure.kind())
+                                .as(failure.getMessage())
+                                .isEqualTo(kind));
     }
 
     /** Appends frames sequentially, waiting for each acknowledgement. */

@@ -354,8 +354,9 @@ class RocksCheckpointStoreTest {
         DatabaseDirectoryManager.delete(local);
         try (TestCheckpointOwner owner = owner(epoch)) {
             assertThatThrownBy(() -> owner.restore(published.get(0)))
-                    .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                            .isEqualTo(LogException.Kind.CORRUPT))
+                    .isInstanceOfSatisfying(
+                            LogException.class,
+                            failure -> assertThat(failure.kind()).isEqualTo(LogException.Kind.CORRUPT))
                     .hasMessageContaining(CheckpointChunkStore.fileName(file));
             assertThat(owner.recover(published)).isEqualTo("snapshot 10");
             assertThat(owner.allRows()).isEqualTo(rowsAt.get(10L));
@@ -433,8 +434,9 @@ class RocksCheckpointStoreTest {
             assertFails(LogException.Kind.LOCAL, () -> first.save(11, "never stored"));
             for (int i = 0; i < 3; i++) {
                 assertThatThrownBy(first::write)
-                        .isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                                .isEqualTo(LogException.Kind.CORRUPT));
+                        .isInstanceOfSatisfying(
+                                LogException.class,
+                                failure -> assertThat(failure.kind()).isEqualTo(LogException.Kind.CORRUPT));
             }
         }
         try (TestCheckpointOwner second = owner(2)) {
@@ -567,8 +569,10 @@ class RocksCheckpointStoreTest {
     }
 
     private static void assertFails(LogException.Kind kind, ThrowableAssert.ThrowingCallable call) {
-        assertThatThrownBy(call).isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                .isEqualTo(kind));
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        LogException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(kind));
     }
 
     /**

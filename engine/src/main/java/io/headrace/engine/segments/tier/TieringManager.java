@@ -246,12 +246,11 @@ public final class TieringManager {
     }
 
     private TierStatus status(long now) {
-        String problem =
-                switch (phase) {
-                    case WRONG_STORAGE -> mismatchMessage;
-                    case RUNNING -> "";
-                    case STARTING, FAILING -> access.lastError();
-                };
+        String problem = switch (phase) {
+            case WRONG_STORAGE -> mismatchMessage;
+            case RUNNING -> "";
+            case STARTING, FAILING -> access.lastError();
+        };
         return new TierStatus(
                 phase,
                 state.logBytes() + checkpoints.unsavedBytes(),

@@ -61,14 +61,13 @@ class WatermarkEntryTest {
             }
             Watermark watermark = new Watermark(1, 2, new StreamCut(offsets));
             ByteBuf entry = WatermarkEntry.write(watermark, graph(segments.toArray(new SegmentRange[0])));
-            String expected =
-                    switch (count) {
-                        case 127 -> "7f";
-                        case 128 -> "8080";
-                        case 10_000 -> "a710";
-                        case 16_383 -> "bfff";
-                        default -> "c0004000";
-                    };
+            String expected = switch (count) {
+                case 127 -> "7f";
+                case 128 -> "8080";
+                case 10_000 -> "a710";
+                case 16_383 -> "bfff";
+                default -> "c0004000";
+            };
             assertThat(ByteBufUtil.hexDump(entry, 32, expected.length() / 2)).isEqualTo(expected);
             assertThat(entry.readableBytes())
                     .isEqualTo(WatermarkEntry.length(watermark))

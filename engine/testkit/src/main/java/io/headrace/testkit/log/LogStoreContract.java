@@ -435,9 +435,12 @@ public abstract class LogStoreContract {
     }
 
     protected static void assertFails(LogException.Kind kind, ThrowingCallable step) {
-        assertThatThrownBy(step).isInstanceOfSatisfying(LogException.class, failure -> assertThat(failure.kind())
-                .as(failure.getMessage())
-                .isEqualTo(kind));
+        assertThatThrownBy(step)
+                .isInstanceOfSatisfying(
+                        LogException.class,
+                        failure -> assertThat(failure.kind())
+                                .as(failure.getMessage())
+                                .isEqualTo(kind));
     }
 
     /** Returns a frame's content. Most frames are compressible, and the others make a compressing store back off. */

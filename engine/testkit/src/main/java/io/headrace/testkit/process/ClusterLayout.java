@@ -41,12 +41,11 @@ public record ClusterLayout(int zooKeepers, int bookies, int nodes, Grouping gro
     }
 
     public List<TestMember> members(Kind kind) {
-        int count =
-                switch (kind) {
-                    case ZOOKEEPER -> zooKeepers;
-                    case BOOKIE -> bookies;
-                    case NODE -> nodes;
-                };
+        int count = switch (kind) {
+            case ZOOKEEPER -> zooKeepers;
+            case BOOKIE -> bookies;
+            case NODE -> nodes;
+        };
         return TestMember.first(count, kind).toList();
     }
 

@@ -49,12 +49,11 @@ public class ProcessCluster implements AutoCloseable {
         this.javaOptions = "-Xms64m -Xmx512m " + javaOptions;
         this.logs = logs;
         for (TestMember member : layout.members()) {
-            int count =
-                    switch (member.kind()) {
-                        case ZOOKEEPER -> ZOOKEEPER_PORTS;
-                        case BOOKIE -> 1;
-                        case NODE -> ClusterSpec.PORTS.size();
-                    };
+            int count = switch (member.kind()) {
+                case ZOOKEEPER -> ZOOKEEPER_PORTS;
+                case BOOKIE -> 1;
+                case NODE -> ClusterSpec.PORTS.size();
+            };
             ports.put(member, Stream.generate(TestPorts::next).limit(count).toList());
         }
         layout.processes().forEach(process -> settings.put(process, createSettings(process, data)));
@@ -93,12 +92,11 @@ public class ProcessCluster implements AutoCloseable {
                     members.stream().map(member -> member.kind().role()).collect(Collectors.joining(",")));
         }
         for (TestMember member : members) {
-            List<String> names =
-                    switch (member.kind()) {
-                        case ZOOKEEPER -> List.of();
-                        case BOOKIE -> List.of("bookie-port");
-                        case NODE -> ClusterSpec.PORTS;
-                    };
+            List<String> names = switch (member.kind()) {
+                case ZOOKEEPER -> List.of();
+                case BOOKIE -> List.of("bookie-port");
+                case NODE -> ClusterSpec.PORTS;
+            };
             for (int i = 0; i < names.size(); i++) {
                 result.put(names.get(i), portsOf(member).get(i).toString());
             }

@@ -154,9 +154,11 @@ class LayeredStateTest extends KeyedStateContract {
         ByteMap map = state.map(1);
         map.put(bytes(2), bytes(2));
         assertThatThrownBy(() -> map.requireLoaded(List.of(bytes(1), bytes(2), bytes(3)), 8))
-                .isInstanceOfSatisfying(NotInMemory.class, missing -> assertThat(missing.reads())
-                        .extracting(read -> read.key()[0])
-                        .containsExactly((byte) 1, (byte) 3));
+                .isInstanceOfSatisfying(
+                        NotInMemory.class,
+                        missing -> assertThat(missing.reads())
+                                .extracting(read -> read.key()[0])
+                                .containsExactly((byte) 1, (byte) 3));
     }
 
     /**

@@ -85,19 +85,17 @@ final class AuditCommand implements Callable<Integer> {
     }
 
     private static String format(JsonObject event) {
-        String description =
-                switch (event.getString("event")) {
-                    case "login" -> "logged in";
-                    case "login-refused" -> "login failed: " + event.getString("reason");
-                    case "refused" ->
-                        "denied " + event.getString("operation") + ": requires " + event.getString("needed") + " on "
-                                + event.getString("resource") + ", has " + event.getString("present");
-                    case "throttled" -> "throttled: " + event.getString("reason");
-                    case "heavy-use" -> "heavy use: " + event.getString("reason");
-                    case "in-doubt" ->
-                        event.getString("operation") + " " + event.getString("resource") + ", outcome unknown";
-                    default -> event.getString("operation") + " " + event.getString("resource");
-                };
+        String description = switch (event.getString("event")) {
+            case "login" -> "logged in";
+            case "login-refused" -> "login failed: " + event.getString("reason");
+            case "refused" ->
+                "denied " + event.getString("operation") + ": requires " + event.getString("needed") + " on "
+                        + event.getString("resource") + ", has " + event.getString("present");
+            case "throttled" -> "throttled: " + event.getString("reason");
+            case "heavy-use" -> "heavy use: " + event.getString("reason");
+            case "in-doubt" -> event.getString("operation") + " " + event.getString("resource") + ", outcome unknown";
+            default -> event.getString("operation") + " " + event.getString("resource");
+        };
         int repeated = event.getInteger("repeated", 0);
         return String.join(
                 "  ",

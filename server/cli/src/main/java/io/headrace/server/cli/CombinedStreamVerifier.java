@@ -232,9 +232,10 @@ final class CombinedStreamVerifier {
     /** Reads up to the first damage that no operator has skipped, and returns the offset at which to continue. */
     private long readCopies(SegmentRange range, boolean isTruncated) {
         try {
-            client.reader(combined, Serializers.bytes()).events(range).blockingForEach(copy -> CombinedStream.originOf(
-                            copy)
-                    .ifPresent(origin -> add(origin, isTruncated)));
+            client.reader(combined, Serializers.bytes())
+                    .events(range)
+                    .blockingForEach(
+                            copy -> CombinedStream.originOf(copy).ifPresent(origin -> add(origin, isTruncated)));
             return range.toOffset();
         } catch (DamagedDataException e) {
             return damageOf(e.segment()).stream()

@@ -38,14 +38,16 @@ final class DeadLetterCommands {
             })
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/STREAM") StreamName stream)
             throws InterruptedException {
-        connection.run(CommandSubject.stream(stream), session -> session.printer()
-                .list(
-                        session.client()
-                                .deadLetters(stream)
-                                .pending()
-                                .map(DeadLetterCommands::row)
-                                .blockingIterable(),
-                        "no pending dead letters in " + stream));
+        connection.run(
+                CommandSubject.stream(stream),
+                session -> session.printer()
+                        .list(
+                                session.client()
+                                        .deadLetters(stream)
+                                        .pending()
+                                        .map(DeadLetterCommands::row)
+                                        .blockingIterable(),
+                                "no pending dead letters in " + stream));
     }
 
     private static OutputRow row(Event<byte[]> event) {

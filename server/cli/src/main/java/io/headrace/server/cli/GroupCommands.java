@@ -64,14 +64,16 @@ final class GroupCommands {
     @Command(name = "list", description = "Lists the reader groups in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
-        connection.run(CommandSubject.scope(scope), session -> session.printer()
-                .list(
-                        session.client()
-                                .readerGroups(scope)
-                                .list()
-                                .map(name -> new OutputRow().with("group", scope + "/" + name))
-                                .blockingIterable(),
-                        "no reader groups in scope " + scope));
+        connection.run(
+                CommandSubject.scope(scope),
+                session -> session.printer()
+                        .list(
+                                session.client()
+                                        .readerGroups(scope)
+                                        .list()
+                                        .map(name -> new OutputRow().with("group", scope + "/" + name))
+                                        .blockingIterable(),
+                                "no reader groups in scope " + scope));
     }
 
     @Command(
@@ -83,8 +85,9 @@ final class GroupCommands {
             })
     static void describe(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE/GROUP") GroupName group)
             throws InterruptedException {
-        connection.run(CommandSubject.group(group), session -> session.printer()
-                .show(new GroupDescription(session, group).row()));
+        connection.run(
+                CommandSubject.group(group),
+                session -> session.printer().show(new GroupDescription(session, group).row()));
     }
 
     @Command(

@@ -55,11 +55,17 @@ final class GroupDescription {
         ReaderGroupDescription description = group.describe().blockingGet();
         List<Member> members = description.members();
         members.forEach(member -> member.offsets().keySet().forEach(segment -> readers.put(segment, member.name())));
-        description.confirmedCuts().values().forEach(cut -> cut.offsets()
-                .forEach((id, offset) -> committed.put(
-                        SegmentName.of(cut.stream().scope(), cut.stream().name(), id)
-                                .qualified(),
-                        offset)));
+        description
+                .confirmedCuts()
+                .values()
+                .forEach(cut -> cut.offsets()
+                        .forEach((id, offset) -> committed.put(
+                                SegmentName.of(
+                                                cut.stream().scope(),
+                                                cut.stream().name(),
+                                                id)
+                                        .qualified(),
+                                offset)));
         List<OutputRow> segments = new ArrayList<>();
         List<OutputRow> missing = new ArrayList<>();
         SortedMap<String, StreamLag> lags = group.lag().blockingGet();

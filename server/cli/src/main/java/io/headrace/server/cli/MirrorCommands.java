@@ -96,17 +96,19 @@ final class MirrorCommands implements Callable<Integer> {
     /** Returns the backlogs of all user streams, sorted by stream name. */
     private static Future<List<MirrorBacklog>> backlogs(MirrorEndpoints endpoints, List<String> scopes) {
         List<MirrorBacklog> found = new ArrayList<>();
-        return BoundedFanOut.forEach(scopes, scope -> endpoints
-                        .source()
-                        .scopeId(scope)
-                        .compose(exists -> BoundedFanOut.forEachStream(
-                                endpoints.source(),
-                                scope,
-                                stream -> Names.isUserName(stream.name())
-                                        ? MirrorBacklog.of(endpoints.source(), endpoints.target(), stream)
-                                                .map(found::add)
-                                                .mapEmpty()
-                                        : Future.succeededFuture())))
+        return BoundedFanOut.forEach(
+                        scopes,
+                        scope -> endpoints
+                                .source()
+                                .scopeId(scope)
+                                .compose(exists -> BoundedFanOut.forEachStream(
+                                        endpoints.source(),
+                                        scope,
+                                        stream -> Names.isUserName(stream.name())
+                                                ? MirrorBacklog.of(endpoints.source(), endpoints.target(), stream)
+                                                        .map(found::add)
+                                                        .mapEmpty()
+                                                : Future.succeededFuture())))
                 .map(done -> {
                     found.sort(
                             (a, b) -> a.stream().toString().compareTo(b.stream().toString()));

@@ -110,8 +110,9 @@ final class ScopeConfigOptions {
                         .with("scaling", StreamConfigOptions.format(stream.scaling()))
                         .with("retention", StreamConfigOptions.format(stream.retention()))
                         .with("deleteEmptyAfter", expiry.isZero() ? "never" : Units.formatDuration(expiry)));
-        settings.combinedStream().ifPresent(stream -> row.with("combinedStream", stream.name())
-                .with("combinedSegments", stream.segments()));
+        settings.combinedStream()
+                .ifPresent(stream ->
+                        row.with("combinedStream", stream.name()).with("combinedSegments", stream.segments()));
         return row;
     }
 }

@@ -106,8 +106,9 @@ final class StreamCommands {
                             description = "Sampling period for the write rate; 0s skips the measurement. Default: 1s.")
                     Duration measure)
             throws InterruptedException {
-        connection.run(CommandSubject.stream(stream), session -> session.printer()
-                .show(StreamDescription.of(session.client(), stream, measure)));
+        connection.run(
+                CommandSubject.stream(stream),
+                session -> session.printer().show(StreamDescription.of(session.client(), stream, measure)));
     }
 
     @Command(name = "update", description = "Updates stream settings. Omitted settings remain unchanged.")

@@ -111,13 +111,16 @@ final class TableCommands {
     @Command(name = "list", description = "Lists the tables in a scope.")
     static void list(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
-        connection.run(CommandSubject.scope(scope), session -> session.printer()
-                .list(
-                        session.administration()
-                                .tables(scope)
-                                .map(table -> new OutputRow().with("table", table))
-                                .blockingIterable(),
-                        "no tables in scope " + scope + "; create one with: headrace kvt create " + scope + "/NAME"));
+        connection.run(
+                CommandSubject.scope(scope),
+                session -> session.printer()
+                        .list(
+                                session.administration()
+                                        .tables(scope)
+                                        .map(table -> new OutputRow().with("table", table))
+                                        .blockingIterable(),
+                                "no tables in scope " + scope + "; create one with: headrace kvt create " + scope
+                                        + "/NAME"));
     }
 
     @Command(
@@ -128,13 +131,15 @@ final class TableCommands {
             })
     static void segments(@Mixin ServerOptions connection, @Parameters(paramLabel = "SCOPE") String scope)
             throws InterruptedException {
-        connection.run(CommandSubject.scope(scope), session -> session.printer()
-                .list(
-                        session.administration()
-                                .tableSegments(scope)
-                                .map(segment -> new OutputRow().with("segment", segment))
-                                .blockingIterable(),
-                        "no table segments outside tables in scope " + scope));
+        connection.run(
+                CommandSubject.scope(scope),
+                session -> session.printer()
+                        .list(
+                                session.administration()
+                                        .tableSegments(scope)
+                                        .map(segment -> new OutputRow().with("segment", segment))
+                                        .blockingIterable(),
+                                "no table segments outside tables in scope " + scope));
     }
 
     @Command(name = "describe", description = "Shows a table's ID and settings.")

@@ -325,12 +325,17 @@ public record Setting<T>(
 
     static <E extends Enum<E>> Setting<E> choice(String name, Set<E> choices, E defaultValue, String description) {
         String allowed = choices.stream().map(Setting::lowerCase).collect(Collectors.joining(" or "));
-        return new Setting<>(name, "NAME", lowerCase(defaultValue), allowed, description, text -> Arrays.stream(
-                        choices.toArray(new Enum<?>[0]))
-                .filter(choice -> lowerCase(choice).equals(text))
-                .findFirst()
-                .map(defaultValue.getDeclaringClass()::cast)
-                .orElseThrow(IllegalArgumentException::new));
+        return new Setting<>(
+                name,
+                "NAME",
+                lowerCase(defaultValue),
+                allowed,
+                description,
+                text -> Arrays.stream(choices.toArray(new Enum<?>[0]))
+                        .filter(choice -> lowerCase(choice).equals(text))
+                        .findFirst()
+                        .map(defaultValue.getDeclaringClass()::cast)
+                        .orElseThrow(IllegalArgumentException::new));
     }
 
     /** Creates a setting for a set of enum constants, which is empty by default. */

@@ -792,8 +792,9 @@ public final class Settings {
 
     /** Returns the ZooKeeper connect string of a cluster, or empty for a standalone server. */
     public Optional<String> zooKeeper() {
-        return get(ZOOKEEPER).or(() -> Optional.of(EnsembleMember.connectString(get(MEMBERS)))
-                .filter(text -> !text.isEmpty()));
+        return get(ZOOKEEPER)
+                .or(() ->
+                        Optional.of(EnsembleMember.connectString(get(MEMBERS))).filter(text -> !text.isEmpty()));
     }
 
     /**

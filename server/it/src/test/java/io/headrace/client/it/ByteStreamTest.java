@@ -86,8 +86,9 @@ final class ByteStreamTest extends ClientTest {
         assertThatThrownBy(() -> writer.truncateBefore(101).blockingAwait())
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> read(reader.bytes(0)))
-                .isInstanceOfSatisfying(TruncatedException.class, e -> assertThat(e.startOffset())
-                        .isEqualTo(50));
+                .isInstanceOfSatisfying(
+                        TruncatedException.class,
+                        e -> assertThat(e.startOffset()).isEqualTo(50));
         assertThat(read(reader.bytes(50, 100))).hasSize(50);
     }
 

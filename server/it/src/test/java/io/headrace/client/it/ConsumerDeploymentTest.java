@@ -127,11 +127,11 @@ final class ConsumerDeploymentTest extends GroupTestBase {
     void repeatsNothingAfterUndeploymentWithCallInProgress(ThreadingModel model) throws Exception {
         write(input, 0, 700);
         Promise<Void> reply = Promise.promise();
-        String deployment =
-                deploy(model, EventHandler.ofFuture(event -> (event.value().equals(event(0))
-                                ? reply.future()
-                                : Future.<Void>succeededFuture())
-                        .map(done -> applied.add(event.value()))));
+        String deployment = deploy(
+                model,
+                EventHandler.ofFuture(
+                        event -> (event.value().equals(event(0)) ? reply.future() : Future.<Void>succeededFuture())
+                                .map(done -> applied.add(event.value()))));
         eventually("the other keys are done", () -> applied.size() == 600);
 
         Future<Void> undeployed = vertx.undeploy(deployment);
@@ -148,8 +148,9 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         write(input, 0, KEYS);
         BlockingQueue<Message<String>> requests = new LinkedBlockingQueue<>();
         vertx.eventBus().<String>consumer("database", requests::add);
-        String deployment = deploy(ThreadingModel.EVENT_LOOP, EventHandler.ofFuture(event -> vertx.eventBus()
-                .request("database", event.value())));
+        String deployment = deploy(
+                ThreadingModel.EVENT_LOOP,
+                EventHandler.ofFuture(event -> vertx.eventBus().request("database", event.value())));
         eventually(() -> requests.size() == KEYS);
 
         Future<Void> undeployed = vertx.undeploy(deployment);

@@ -132,9 +132,10 @@ final class ConsumerTest extends GroupTestBase {
         assertThat(first.ack()).isTrue();
         assertThatThrownBy(first::ack).hasMessageContaining(first.event().pointer() + " has already been acknowledged");
         assertThatThrownBy(() -> first.nack(new Exception())).isInstanceOf(IllegalStateException.class);
-        await(group.describe().map(ReaderGroupDescription::members), members -> members.get(0)
-                .offsets()
-                .containsValue((long) first.event().pointer().length()));
+        await(
+                group.describe().map(ReaderGroupDescription::members),
+                members -> members.get(0).offsets().containsValue((long)
+                        first.event().pointer().length()));
 
         group.readerOffline("r").blockingAwait();
         reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class);
@@ -461,8 +462,10 @@ final class ConsumerTest extends GroupTestBase {
     void boundsOutputOfOneEvent() {
         GroupReader<String> reader = reader(groupOf(stream("a", 1), 1)).with(TWO_ATTEMPTS.withMaxPending(10, 1_000));
         StreamName output = stream("out", 1);
-        assertThat(errorOf(reader.transform(output, Serializers.utf8(), event -> Flowable.just(StreamRecord.of(""))
-                                .repeat())
+        assertThat(errorOf(reader.transform(
+                                output,
+                                Serializers.utf8(),
+                                event -> Flowable.just(StreamRecord.of("")).repeat())
                         .completion()))
                 .hasMessageContaining("the results of one event exceed 1000 bytes");
         assertThat(errorOf(

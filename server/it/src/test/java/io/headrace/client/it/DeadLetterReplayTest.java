@@ -68,15 +68,16 @@ final class DeadLetterReplayTest extends GroupTestBase {
 
     private void writeLetters(StreamName failed, StreamName origin, int count) {
         client.writer(failed, Serializers.utf8())
-                .writeAll(Flowable.range(0, count).map(i -> StreamRecord.of(event(i))
-                        .withKey(event(i).substring(0, 1))
-                        .withHeaders(new DeadLetter(
-                                        new EventPointer(origin + "/0.#epoch.0", i, 9),
-                                        scope + "/g",
-                                        1,
-                                        "",
-                                        Instant.EPOCH)
-                                .headers())))
+                .writeAll(Flowable.range(0, count)
+                        .map(i -> StreamRecord.of(event(i))
+                                .withKey(event(i).substring(0, 1))
+                                .withHeaders(new DeadLetter(
+                                                new EventPointer(origin + "/0.#epoch.0", i, 9),
+                                                scope + "/g",
+                                                1,
+                                                "",
+                                                Instant.EPOCH)
+                                        .headers())))
                 .blockingAwait();
     }
 

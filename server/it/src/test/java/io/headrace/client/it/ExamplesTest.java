@@ -112,7 +112,8 @@ final class ExamplesTest {
                 }
             }
         }
-        assertThat(examples).hasSizeGreaterThan(2).allSatisfy(example -> assertThat(compiled)
-                .contains(example));
+        assertThat(examples)
+                .hasSizeGreaterThan(2)
+                .allSatisfy(example -> assertThat(compiled).contains(example));
     }
 }

@@ -288,8 +288,9 @@ final class FlowControlTest extends ClientTest {
                 abandoned.addAll(List.of(reading, buffers, scan));
             }
         }
-        assertThat(abandoned).allSatisfy(reading -> reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS)
-                .assertError(ClosedException.class));
+        assertThat(abandoned)
+                .allSatisfy(reading ->
+                        reading.awaitDone(HANG_SECONDS, TimeUnit.SECONDS).assertError(ClosedException.class));
         eventually(() -> storeStats().getInteger("connections") == 0);
         eventually(() -> clientThreads() <= threads);
     }

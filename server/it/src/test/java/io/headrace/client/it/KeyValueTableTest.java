@@ -147,8 +147,8 @@ final class KeyValueTableTest extends ClientTest {
         KeyValueTable<String, String> table = table();
         assertRejected(() -> table.put("key1234", "x").blockingGet());
         assertRejected(() -> table.get("key1").blockingGet());
-        assertRejected(
-                () -> table.put("key100", "x".repeat((1 << 20) - (8 << 10) + 1)).blockingGet());
+        assertRejected(() ->
+                table.put("key100", "x".repeat((1 << 20) - (8 << 10) + 1)).blockingGet());
         assertRejected(() -> table.putAll(List.of(new TablePut<>("key100", "x"), new TablePut<>("key200", "x")))
                 .blockingGet());
         assertRejected(() -> table.removeAll(IntStream.range(0, 257)

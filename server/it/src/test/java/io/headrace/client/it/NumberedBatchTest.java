@@ -141,8 +141,9 @@ final class NumberedBatchTest {
         scale();
         NumberedWriter<String> second = writer(client);
         assertThatThrownBy(() -> second.last().blockingGet())
-                .isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
-                        .isEqualTo(100));
+                .isInstanceOfSatisfying(
+                        OutOfSequenceException.class,
+                        gap -> assertThat(gap.last()).isEqualTo(100));
         assertThatThrownBy(() -> write(second, 200, 1).blockingGet()).isInstanceOf(OutOfSequenceException.class);
         assertThat(write(second, 100, 50).blockingGet()).contains(true, false);
         second.close().blockingAwait();

@@ -176,13 +176,15 @@ final class NumberedWriterTest extends ClientTest {
         NumberedWriter<String> writer = writer(stream, "p");
         assertThat(writer.last().blockingGet()).isZero();
         assertThatThrownBy(() -> write(writer, 2).blockingGet())
-                .isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
-                        .isZero())
+                .isInstanceOfSatisfying(
+                        OutOfSequenceException.class,
+                        gap -> assertThat(gap.last()).isZero())
                 .hasMessageContaining("expected sequence number 1");
         write(writer, 1, 3);
         assertThatThrownBy(() -> write(writer, 5).blockingGet())
-                .isInstanceOfSatisfying(OutOfSequenceException.class, gap -> assertThat(gap.last())
-                        .isEqualTo(3));
+                .isInstanceOfSatisfying(
+                        OutOfSequenceException.class,
+                        gap -> assertThat(gap.last()).isEqualTo(3));
         assertThat(write(writer, 4).blockingGet()).isTrue();
         for (long wrong : new long[] {0, -1, Long.MAX_VALUE, NumberedWriter.MAX_SEQUENCE + 1}) {
             assertThatThrownBy(() -> writer.write(wrong, "x").blockingGet())

@@ -255,13 +255,15 @@ final class ReadingTest extends ClientTest {
         Set<Long> read = Set.of(0L, successorId);
         List<String> before = new ArrayList<>();
         List<String> after = new ArrayList<>();
-        reader.until(admin.tail(stream).blockingGet()).events().blockingForEach(event -> (read.contains(
-                                SegmentName.parse(event.pointer().segment())
-                                        .orElseThrow()
-                                        .id())
-                        ? before
-                        : after)
-                .add(event.value()));
+        reader.until(admin.tail(stream).blockingGet())
+                .events()
+                .blockingForEach(event -> (read.contains(
+                                        SegmentName.parse(event.pointer().segment())
+                                                .orElseThrow()
+                                                .id())
+                                ? before
+                                : after)
+                        .add(event.value()));
         assertThat(values(reader.until(middle))
                         .timeout(HANG_SECONDS, TimeUnit.SECONDS)
                         .toList()

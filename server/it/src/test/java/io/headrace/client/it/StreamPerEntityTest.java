@@ -79,8 +79,9 @@ final class StreamPerEntityTest extends ClientTest {
 
     private static void assertConflict(Single<StreamCut> write, StreamCut actual) {
         assertThatThrownBy(write::blockingGet)
-                .isInstanceOfSatisfying(PositionConflictException.class, conflict -> assertThat(conflict.actual())
-                        .isEqualTo(actual));
+                .isInstanceOfSatisfying(
+                        PositionConflictException.class,
+                        conflict -> assertThat(conflict.actual()).isEqualTo(actual));
     }
 
     @Test

@@ -89,11 +89,15 @@ final class TracingTest extends ClientTest {
 
         // Looks at the span after an asynchronous step, while other handlers are running.
         Map<String, String> active = new ConcurrentHashMap<>();
-        consume(traced, stream, model, event -> traced.administration()
-                .scopeExists(scope)
-                .doOnSuccess(exists -> active.put(
-                        event.value(), Span.current().getSpanContext().getSpanId()))
-                .ignoreElement());
+        consume(
+                traced,
+                stream,
+                model,
+                event -> traced.administration()
+                        .scopeExists(scope)
+                        .doOnSuccess(exists -> active.put(
+                                event.value(), Span.current().getSpanContext().getSpanId()))
+                        .ignoreElement());
 
         assertThat(spans(SpanKind.PRODUCER)).extracting(SpanData::getTraceId).containsExactly(trace, otherTrace);
         assertThat(spans(SpanKind.CONSUMER)).hasSize(2);
@@ -205,8 +209,10 @@ final class TracingTest extends ClientTest {
     private String inRequest(Supplier<Completable> operation) throws Exception {
         HttpServer http = vertx.createHttpServer()
                 .requestHandler(request -> {
-                    var unused = operation.get().subscribe(() -> request.response()
-                            .end(Span.current().getSpanContext().getTraceId()));
+                    var unused = operation
+                            .get()
+                            .subscribe(() -> request.response()
+                                    .end(Span.current().getSpanContext().getTraceId()));
                 })
                 .listen(0, "127.0.0.1")
                 .await();

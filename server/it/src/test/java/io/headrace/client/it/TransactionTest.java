@@ -160,9 +160,9 @@ final class TransactionTest extends ClientTest {
     void writesPublisherAtomically() {
         StreamName stream = stream("a", 3);
         EventWriter<String> writer = client.writer(stream, Serializers.utf8());
-        writer.writeAtomically(
-                        Flowable.range(0, 1000).map(i -> i % 10 + "/" + i).map(e -> StreamRecord.of(e)
-                                .withKey(e.substring(0, 1))))
+        writer.writeAtomically(Flowable.range(0, 1000)
+                        .map(i -> i % 10 + "/" + i)
+                        .map(e -> StreamRecord.of(e).withKey(e.substring(0, 1))))
                 .blockingAwait();
         awaitCount(stream, 1000);
         assertOrder(readAll(stream), 10, 1000);

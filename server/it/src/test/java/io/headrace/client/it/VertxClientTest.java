@@ -323,11 +323,13 @@ final class VertxClientTest extends ClientTest {
     private static <T> TestSubscriber<T> subscribeOn(Context context, Flowable<T> source) {
         Set<Boolean> onContext = ConcurrentHashMap.newKeySet();
         CompletableFuture<Void> signalled = new CompletableFuture<>();
-        TestSubscriber<T> subscriber = call(context, () -> source.doOnEach(signal -> {
-                    onContext.add(isOn(context));
-                    signalled.complete(null);
-                })
-                .test(1));
+        TestSubscriber<T> subscriber = call(
+                context,
+                () -> source.doOnEach(signal -> {
+                            onContext.add(isOn(context));
+                            signalled.complete(null);
+                        })
+                        .test(1));
         signalled.join();
         run(context, () -> {});
         subscriber.request(Long.MAX_VALUE);

@@ -430,39 +430,45 @@ final class AuthorizationMatrixTest {
     }
 
     private Attempt http(String method, String path, String body) {
-        return new Attempt("HTTP", user -> http.request(
-                        HttpMethod.valueOf(method), address.port(), address.host(), "/v1/scopes" + path)
-                .compose(request -> request.putHeader(
-                                "Authorization", credentials(user).authorization())
-                        .send(json(body)))
-                .map(HttpClientResponse::statusCode));
+        return new Attempt(
+                "HTTP",
+                user -> http.request(HttpMethod.valueOf(method), address.port(), address.host(), "/v1/scopes" + path)
+                        .compose(request -> request.putHeader(
+                                        "Authorization", credentials(user).authorization())
+                                .send(json(body)))
+                        .map(HttpClientResponse::statusCode));
     }
 
     private Attempt socket(String message) {
-        return new Attempt("WebSocket", user -> sockets.connect(new WebSocketConnectOptions()
-                        .setHost(address.host())
-                        .setPort(address.port())
-                        .setURI("/v1/socket")
-                        .addHeader("Authorization", credentials(user).authorization())
-                        .addSubProtocol(TestWebSocketPeer.JSON))
-                .compose(socket -> {
-                    Promise<String> reply = Promise.promise();
-                    return socket.textMessageHandler(reply::tryComplete)
-                            .writeTextMessage(
-                                    new JsonObject(json(message)).put("id", "1").encode())
-                            .compose(sent -> reply.future())
-                            .map(text -> new JsonObject(text).getInteger("status", 200))
-                            .eventually(socket::close);
-                }));
+        return new Attempt(
+                "WebSocket",
+                user -> sockets.connect(new WebSocketConnectOptions()
+                                .setHost(address.host())
+                                .setPort(address.port())
+                                .setURI("/v1/socket")
+                                .addHeader("Authorization", credentials(user).authorization())
+                                .addSubProtocol(TestWebSocketPeer.JSON))
+                        .compose(socket -> {
+                            Promise<String> reply = Promise.promise();
+                            return socket.textMessageHandler(reply::tryComplete)
+                                    .writeTextMessage(new JsonObject(json(message))
+                                            .put("id", "1")
+                                            .encode())
+                                    .compose(sent -> reply.future())
+                                    .map(text -> new JsonObject(text).getInteger("status", 200))
+                                    .eventually(socket::close);
+                        }));
     }
 
     private Attempt bridge(String name, String message) {
-        return new Attempt("the event bus", user -> vertx.deployVerticle(new BridgeVerticle(client(user)))
-                .compose(id -> vertx.eventBus()
-                        .request("headrace." + name, new JsonObject(json(message)))
-                        .map(200)
-                        .otherwise(failure -> ((ReplyException) failure).failureCode())
-                        .eventually(() -> vertx.undeploy(id))));
+        return new Attempt(
+                "the event bus",
+                user -> vertx.deployVerticle(new BridgeVerticle(client(user)))
+                        .compose(id -> vertx.eventBus()
+                                .request("headrace." + name, new JsonObject(json(message)))
+                                .map(200)
+                                .otherwise(failure -> ((ReplyException) failure).failureCode())
+                                .eventually(() -> vertx.undeploy(id))));
     }
 
     private HeadraceClient client(String user) {

@@ -45,8 +45,10 @@ final class BatchPublishTest extends GatewayTest {
             assertThat(peer.nextJson().getInteger("events")).isEqualTo(300);
         }
         assertThat(stored()).hasSize(600);
-        stored().stream().collect(Collectors.groupingBy(i -> i % 7)).values().forEach(key -> assertThat(key)
-                .isSorted());
+        stored().stream()
+                .collect(Collectors.groupingBy(i -> i % 7))
+                .values()
+                .forEach(key -> assertThat(key).isSorted());
     }
 
     @Test

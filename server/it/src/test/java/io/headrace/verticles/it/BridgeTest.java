@@ -240,8 +240,10 @@ final class BridgeTest {
         split();
         assertThat(take(scaling, state -> state.getLong("version") == 1).getJsonArray("segments"))
                 .hasSize(2);
-        JsonObject assigned = take(ownership, state -> state.getJsonObject("readers").stream()
-                .anyMatch(reader -> ((JsonArray) reader.getValue()).size() == 2));
+        JsonObject assigned = take(
+                ownership,
+                state -> state.getJsonObject("readers").stream()
+                        .anyMatch(reader -> ((JsonArray) reader.getValue()).size() == 2));
         assertThat(assigned.getLong("version")).isGreaterThan(initial.getLong("version"));
 
         JsonObject cuts = call("checkpoint", JsonObject.of("group", group)).getJsonObject("cuts");
@@ -314,8 +316,9 @@ final class BridgeTest {
     private void assertRejected(String operation, Object body, int status, String detail) {
         assertThatThrownBy(() -> call(operation, body))
                 .hasMessageContaining(detail)
-                .isInstanceOfSatisfying(ReplyException.class, failure -> assertThat(failure.failureCode())
-                        .isEqualTo(status));
+                .isInstanceOfSatisfying(
+                        ReplyException.class,
+                        failure -> assertThat(failure.failureCode()).isEqualTo(status));
     }
 
     private static void create(StreamName name) {

@@ -189,9 +189,11 @@ final class ExampleConsumers {
 
     private HttpWorkers startHttpWorkers() {
         HttpClient http = createHttpClient();
-        HttpWorkers started =
-                new HttpWorkers(http, workerGateways, HTTP_WORKERS_PER_MEMBER, event -> tables.get(Kind.HTTP)
-                        .upsert(event.getString("key"), event.getString("text")));
+        HttpWorkers started = new HttpWorkers(
+                http,
+                workerGateways,
+                HTTP_WORKERS_PER_MEMBER,
+                event -> tables.get(Kind.HTTP).upsert(event.getString("key"), event.getString("text")));
         workers.add(started);
         return started;
     }

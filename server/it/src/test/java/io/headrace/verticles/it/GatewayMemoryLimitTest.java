@@ -145,8 +145,10 @@ final class GatewayMemoryLimitTest extends GatewayTest {
             server.pause();
             try {
                 closed.send(publish.put("sequence", 1)).send(publish.put("sequence", 2));
-                eventually("the second event waits for capacity", api.owners()::largestOwners, all -> all.stream()
-                        .anyMatch(usage -> usage.bytesHeld() > 2L * eventBytes));
+                eventually(
+                        "the second event waits for capacity",
+                        api.owners()::largestOwners,
+                        all -> all.stream().anyMatch(usage -> usage.bytesHeld() > 2L * eventBytes));
                 connections.get(0).close().sync();
                 assertThat(resumed.send(query).send(message("ping", "p")).next())
                         .contains("pong");

@@ -307,9 +307,10 @@ final class SocketTest extends GatewayTest {
                         .join())
                 .isInstanceOf(CompletionException.class)
                 .cause()
-                .isInstanceOfSatisfying(WebSocketHandshakeException.class, failure -> assertThat(
-                                failure.getResponse().statusCode())
-                        .isEqualTo(403));
+                .isInstanceOfSatisfying(
+                        WebSocketHandshakeException.class,
+                        failure ->
+                                assertThat(failure.getResponse().statusCode()).isEqualTo(403));
     }
 
     /** Memory per peer must stay small regardless of the number of subscriptions. */

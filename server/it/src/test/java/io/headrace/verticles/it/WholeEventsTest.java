@@ -368,8 +368,9 @@ final class WholeEventsTest {
 
     private static void assertRejected(WireCommand reply) {
         assertThat(reply)
-                .isInstanceOfSatisfying(AuthTokenCheckFailed.class, failed -> assertThat(failed.serverStackTrace())
-                        .startsWith("write rejected: segment s/"));
+                .isInstanceOfSatisfying(
+                        AuthTokenCheckFailed.class,
+                        failed -> assertThat(failed.serverStackTrace()).startsWith("write rejected: segment s/"));
     }
 
     private static byte[] event(byte[] value) {

@@ -65,10 +65,13 @@ public final class LargeEventFetcher {
     /** Fetches an event for its key and headers once capacity is reserved, and returns it with an empty value. */
     public Future<Event<byte[]>> fetchMetadata(BudgetOwner owner, Event<byte[]> event) {
         Promise<Event<byte[]>> result = Promise.promise();
-        return unsent.send(null, owner, event.pointer().length(), reservation -> fetch(
-                                event, fetched -> fetched.map(value -> new byte[0]))
-                        .onComplete(result)
-                        .mapEmpty())
+        return unsent.send(
+                        null,
+                        owner,
+                        event.pointer().length(),
+                        reservation -> fetch(event, fetched -> fetched.map(value -> new byte[0]))
+                                .onComplete(result)
+                                .mapEmpty())
                 .compose(released -> result.future());
     }
 

@@ -50,14 +50,12 @@ public sealed interface WorkerReply {
          * @param request the name of the request with which the worker starts over
          */
         public ProblemException toProblem(String request) {
-            String remedy =
-                    switch (status) {
-                        case TIMED_OUT -> "; " + request + " again";
-                        case DATA_LOST -> "; " + request + " again to resume at the oldest available event";
-                        case EVENT_FAILED ->
-                            "; fix the cause and " + request + " again, or set another onFailure policy";
-                        default -> "";
-                    };
+            String remedy = switch (status) {
+                case TIMED_OUT -> "; " + request + " again";
+                case DATA_LOST -> "; " + request + " again to resume at the oldest available event";
+                case EVENT_FAILED -> "; fix the cause and " + request + " again, or set another onFailure policy";
+                default -> "";
+            };
             return new ProblemException(status, detail + remedy);
         }
     }

@@ -323,16 +323,13 @@ public final class PeerMessage {
 
     private FailurePolicy failurePolicy() {
         String name = body.textOr("onFailure", "fail");
-        FailurePolicy policy =
-                switch (name) {
-                    case "fail" -> FailurePolicy.fail();
-                    case "skip" -> FailurePolicy.skip();
-                    case "deadLetter" ->
-                        FailurePolicy.deadLetter(stream(DEAD_LETTER_STREAM, body.text(DEAD_LETTER_STREAM)));
-                    default ->
-                        throw ProblemException.badField(
-                                "onFailure", "must be fail, skip or deadLetter, got \"" + name + "\"");
-                };
+        FailurePolicy policy = switch (name) {
+            case "fail" -> FailurePolicy.fail();
+            case "skip" -> FailurePolicy.skip();
+            case "deadLetter" -> FailurePolicy.deadLetter(stream(DEAD_LETTER_STREAM, body.text(DEAD_LETTER_STREAM)));
+            default ->
+                throw ProblemException.badField("onFailure", "must be fail, skip or deadLetter, got \"" + name + "\"");
+        };
         if (body.has(DEAD_LETTER_STREAM) && !(policy instanceof FailurePolicy.SendToDeadLetters)) {
             throw ProblemException.badField(DEAD_LETTER_STREAM, "requires onFailure to be deadLetter");
         }

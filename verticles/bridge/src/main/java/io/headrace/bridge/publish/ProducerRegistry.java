@@ -212,8 +212,12 @@ public final class ProducerRegistry {
     /** Assigns a producer to {@code owner} and returns its status. */
     public Future<Status> query(Name name, Owner owner) {
         ProducerState state = acquire(name, owner);
-        return withWriter(name, state, owner.budgetOwner(), owner.creator(), writer -> writer.last()
-                        .zipWith(writer.format(), Status::new))
+        return withWriter(
+                        name,
+                        state,
+                        owner.budgetOwner(),
+                        owner.creator(),
+                        writer -> writer.last().zipWith(writer.format(), Status::new))
                 .map(status -> {
                     if (state.owner == owner) {
                         state.settle(status.last);
@@ -232,8 +236,12 @@ public final class ProducerRegistry {
 
     /** Publishes an event. Completes once it is durable. */
     public Future<WriteResult> publish(Name name, Owner owner, long sequence, StreamRecord<byte[]> event) {
-        return write(name, owner, sequence, 1, writer -> writer.write(sequence, event)
-                        .map(result -> List.of(result)))
+        return write(
+                        name,
+                        owner,
+                        sequence,
+                        1,
+                        writer -> writer.write(sequence, event).map(result -> List.of(result)))
                 .map(results -> results.get(0));
     }
 

@@ -102,8 +102,9 @@ final class SocketFormatTest {
 
     private static void assertRejected(String hex, String fields, String expectedMessage) {
         assertThatThrownBy(() -> PeerMessage.parse(bytes(hex, fields, "")).op())
-                .isInstanceOfSatisfying(ProblemException.class, problem -> assertThat(problem.status())
-                        .isEqualTo(400))
+                .isInstanceOfSatisfying(
+                        ProblemException.class,
+                        problem -> assertThat(problem.status()).isEqualTo(400))
                 .hasMessageContaining(expectedMessage);
     }
 

@@ -217,15 +217,18 @@ public final class GroupRoutes {
     /** Responds with compact JSON and only the fields of Pravega's model classes, which reject unknown fields. */
     private Future<?> get(RoutingContext context) {
         ReaderGroup group = group(context);
-        return RxFutureAdapter.toFuture(loop, group.configuration().flatMap(settings -> group.readers()
-                        .map(readers -> new JsonObject()
-                                .put("scopeName", group.scope())
-                                .put(NAME, group.name())
-                                .put(
-                                        STREAMS,
-                                        new JsonArray(
-                                                List.copyOf(settings.streams().keySet())))
-                                .put("onlineReaderIds", new JsonArray(List.copyOf(readers))))))
+        return RxFutureAdapter.toFuture(
+                        loop,
+                        group.configuration()
+                                .flatMap(settings -> group.readers()
+                                        .map(readers -> new JsonObject()
+                                                .put("scopeName", group.scope())
+                                                .put(NAME, group.name())
+                                                .put(
+                                                        STREAMS,
+                                                        new JsonArray(List.copyOf(settings.streams()
+                                                                .keySet())))
+                                                .put("onlineReaderIds", new JsonArray(List.copyOf(readers))))))
                 .onSuccess(json -> HttpResponses.json(context.request(), 200, json.encode()));
     }
 

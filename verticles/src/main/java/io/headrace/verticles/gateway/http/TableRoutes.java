@@ -185,8 +185,11 @@ public final class TableRoutes {
     private Future<?> describe(RoutingContext context) {
         TableName name = table(context);
         Administration admin = client.administration();
-        return RxFutureAdapter.toFuture(loop, admin.configuration(name).flatMap(settings -> admin.identity(name)
-                        .map(identity -> json(name, settings, identity))))
+        return RxFutureAdapter.toFuture(
+                        loop,
+                        admin.configuration(name)
+                                .flatMap(settings ->
+                                        admin.identity(name).map(identity -> json(name, settings, identity))))
                 .onSuccess(table -> HttpResponses.json(context.request(), 200, table));
     }
 

@@ -90,16 +90,24 @@ public final class WorkerRoutes {
     public void mount(ApiRouter router) {
         // A fetch must not hold the capacity for its body while it waits.
         router.post(GroupRoutes.GROUP + "/fetch", Operation.JOIN_GROUP)
-                .handler(context -> EventRoutes.handle(context, request -> bodyReader
-                        .read(request, body -> Future.succeededFuture(new FetchRequest(request, body.toString())))
-                        .onComplete(fetch -> fetch.send(Set.of()), cause -> request.fail(HttpErrorMapper.map(cause)))));
+                .handler(context -> EventRoutes.handle(
+                        context,
+                        request -> bodyReader
+                                .read(
+                                        request,
+                                        body -> Future.succeededFuture(new FetchRequest(request, body.toString())))
+                                .onComplete(
+                                        fetch -> fetch.send(Set.of()),
+                                        cause -> request.fail(HttpErrorMapper.map(cause)))));
         for (WorkerCommand.Kind kind : WorkerCommand.Kind.values()) {
             router.post(GroupRoutes.GROUP + "/" + kind.name().toLowerCase(Locale.ROOT), Operation.JOIN_GROUP)
-                    .handler(context -> EventRoutes.handle(context, request -> bodyReader
-                            .read(request, body -> answer(request, kind, body.toString()))
-                            .onComplete(
-                                    stale -> respond(request, stale),
-                                    cause -> request.fail(HttpErrorMapper.map(cause)))));
+                    .handler(context -> EventRoutes.handle(
+                            context,
+                            request -> bodyReader
+                                    .read(request, body -> answer(request, kind, body.toString()))
+                                    .onComplete(
+                                            stale -> respond(request, stale),
+                                            cause -> request.fail(HttpErrorMapper.map(cause)))));
         }
     }
 
@@ -139,9 +147,10 @@ public final class WorkerRoutes {
                         node,
                         new WorkerCommand.Answer(
                                 groupOf(context), accountOf(context), kind, ofNode, reason, isAuthorized))));
-        return Future.all(results).map(all -> results.stream()
-                .flatMap(stale -> stale.result().stream())
-                .toList());
+        return Future.all(results)
+                .map(all -> results.stream()
+                        .flatMap(stale -> stale.result().stream())
+                        .toList());
     }
 
     private Future<List<String>> send(RoutingContext context, String node, WorkerCommand.Answer answer) {

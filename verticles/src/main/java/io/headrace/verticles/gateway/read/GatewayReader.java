@@ -148,8 +148,10 @@ public final class GatewayReader implements FeedEnvironment {
     public Future<ReadStart> resolvePage(Channel peer, ReadRequest request) {
         return request.last() > 0
                 ? findLast(peer, request)
-                : resolve(request).compose(start -> sharedTail(request.stream())
-                        .compose(tail -> startOfPage(start, tail).map(from -> new PageBounds(from, tail, List.of()))));
+                : resolve(request)
+                        .compose(start -> sharedTail(request.stream())
+                                .compose(tail ->
+                                        startOfPage(start, tail).map(from -> new PageBounds(from, tail, List.of()))));
     }
 
     /** A lost position must be reported as such even if it is beyond the tail, and the next page must be in the tail's history. */

@@ -144,23 +144,32 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
-            return store(id, bytes, () -> Future.join(events.stream()
-                            .map(event -> transactions.publish(transaction, event))
-                            .toList())
-                    .map(response.put("events", events.size())));
+            return store(
+                    id,
+                    bytes,
+                    () -> Future.join(events.stream()
+                                    .map(event -> transactions.publish(transaction, event))
+                                    .toList())
+                            .map(response.put("events", events.size())));
         } else if (message.hasProducer()) {
             long first = message.sequence();
             Name name = access.producerOf(message);
             return storeNumbered(
-                    id, bytes, name, () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
+                    id,
+                    bytes,
+                    name,
+                    () -> asOwner(name, registry -> registry.publishBatch(name, this, first, events))
                             .map(results -> PublishResult.numbered(first, results)
                                     .addTo(wantsLocations ? withLocations(response, results) : response)));
         } else {
             StreamName stream = message.stream();
-            return store(id, bytes + setupBytes(stream), () -> publisher
-                    .publishBatch(stream, creator(), events)
-                    .map(results -> PublishResult.of(results)
-                            .addTo(wantsLocations ? withLocations(response, results) : response)));
+            return store(
+                    id,
+                    bytes + setupBytes(stream),
+                    () -> publisher
+                            .publishBatch(stream, creator(), events)
+                            .map(results -> PublishResult.of(results)
+                                    .addTo(wantsLocations ? withLocations(response, results) : response)));
         }
     }
 
@@ -181,23 +190,32 @@ public final class SocketPublishHandler implements ProducerRegistry.Owner {
         if (message.hasTransaction()) {
             UUID transaction = message.transaction();
             transactions.checkOpen(transaction);
-            return store(id, bytes, () -> transactions
-                    .publish(transaction, event)
-                    .map(PeerMessage.response("published", id)));
+            return store(
+                    id,
+                    bytes,
+                    () -> transactions.publish(transaction, event).map(PeerMessage.response("published", id)));
         } else if (message.hasProducer()) {
             return publishNumbered(id, bytes, access.producerOf(message), message.sequence(), event);
         } else {
             StreamName stream = message.stream();
-            return store(id, bytes + setupBytes(stream), 0, this::collect, () -> publisher
-                    .publish(stream, creator(), event)
-                    .map(result -> EventJson.putPointer(PeerMessage.response("published", id), result)));
+            return store(
+                    id,
+                    bytes + setupBytes(stream),
+                    0,
+                    this::collect,
+                    () -> publisher
+                            .publish(stream, creator(), event)
+                            .map(result -> EventJson.putPointer(PeerMessage.response("published", id), result)));
         }
     }
 
     private Future<?> publishNumbered(String id, int bytes, Name name, long sequence, StreamRecord<byte[]> event) {
         JsonObject response = PeerMessage.response("published", id).put("sequence", sequence);
         return storeNumbered(
-                id, bytes, name, () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
+                id,
+                bytes,
+                name,
+                () -> asOwner(name, registry -> registry.publish(name, this, sequence, event))
                         .map(result -> result.isDuplicate() ? response.put("duplicate", true) : response));
     }
 

@@ -55,9 +55,11 @@ final class SocketTransactionHandler {
     Future<?> begin(String id, PeerMessage message, StreamCreator creator) {
         StreamName stream = message.stream();
         Duration lease = message.lease();
-        return open(id, "begun", () -> publisher.begin(stream, lease, creator), unwanted -> unwanted.abort()
-                .onErrorComplete()
-                .andThen(unwanted.release()));
+        return open(
+                id,
+                "begun",
+                () -> publisher.begin(stream, lease, creator),
+                unwanted -> unwanted.abort().onErrorComplete().andThen(unwanted.release()));
     }
 
     /** The future completes once the peer has a response. */

@@ -179,9 +179,10 @@ final class ApiSpecRoutesTest {
         assertThat(value).as(location).isInstanceOf(JsonObject.class);
         JsonObject object = (JsonObject) value;
         JsonObject properties = schema.getJsonObject("properties", new JsonObject());
-        schema.getJsonArray("required", new JsonArray()).forEach(name -> assertThat(object.containsKey((String) name))
-                .as(location + name)
-                .isTrue());
+        schema.getJsonArray("required", new JsonArray())
+                .forEach(name -> assertThat(object.containsKey((String) name))
+                        .as(location + name)
+                        .isTrue());
         for (String name : object.fieldNames()) {
             if (properties.containsKey(name)) {
                 validate(document, properties.getJsonObject(name), object.getValue(name), location + "." + name);

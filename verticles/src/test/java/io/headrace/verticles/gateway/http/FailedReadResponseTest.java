@@ -46,9 +46,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(VertxExtension.class)
 final class FailedReadResponseTest {
     private static final StreamCut END = new StreamCut(StreamName.of("s/a"), Map.of(0L, 9L));
-    private static final Flowable<Event<byte[]>> FAILING_READ = Flowable.just(
-                    new Event<>(new byte[] {'a'}, new EventPointer("s/a/0.#epoch.0", 0, 9), () -> StreamCursor.of(END)
-                            .toPosition()))
+    private static final Flowable<Event<byte[]>> FAILING_READ = Flowable.just(new Event<>(
+                    new byte[] {'a'},
+                    new EventPointer("s/a/0.#epoch.0", 0, 9),
+                    () -> StreamCursor.of(END).toPosition()))
             .concatWith(Flowable.error(new UnavailableException("store is down")));
 
     /** Connects lazily, so it never connects in these tests. */
@@ -73,8 +74,14 @@ final class FailedReadResponseTest {
 
     @Test
     void failsRequestInsteadOfReturningPartialPage(Vertx vertx, VertxTestContext test) {
-        get(vertx, request -> new EventPage(request, 10)
-                        .start("earliest", FAILING_READ, new UnsentBytesLimiter(new ByteBudget(1)), largeEvents))
+        get(
+                        vertx,
+                        request -> new EventPage(request, 10)
+                                .start(
+                                        "earliest",
+                                        FAILING_READ,
+                                        new UnsentBytesLimiter(new ByteBudget(1)),
+                                        largeEvents))
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.status()).isEqualTo(503);
                     test.completeNow();
@@ -102,11 +109,13 @@ final class FailedReadResponseTest {
 
     @Test
     void letsEventSourceRetryIfStreamIsUnavailableAtStart(Vertx vertx, VertxTestContext test) {
-        get(vertx, request -> new ServerSentEventSink(
-                                request,
-                                ReadRequest.parse(END.stream(), JsonBody.parse("{}"), "latest"),
-                                newReader(vertx))
-                        .onFailure(new UnavailableException("store is down")))
+        get(
+                        vertx,
+                        request -> new ServerSentEventSink(
+                                        request,
+                                        ReadRequest.parse(END.stream(), JsonBody.parse("{}"), "latest"),
+                                        newReader(vertx))
+                                .onFailure(new UnavailableException("store is down")))
                 .onComplete(test.succeeding(response -> test.verify(() -> {
                     assertThat(response.status()).isEqualTo(200);
                     assertThat(response.body()).startsWith("event: failed\n");
@@ -116,9 +125,11 @@ final class FailedReadResponseTest {
 
     private Future<Response> get(Vertx vertx, Handler<RoutingContext> handler) {
         Router router = Router.router(vertx);
-        router.get().handler(handler).failureHandler(request -> request.response()
-                .setStatusCode(((ProblemException) request.failure()).status())
-                .end());
+        router.get()
+                .handler(handler)
+                .failureHandler(request -> request.response()
+                        .setStatusCode(((ProblemException) request.failure()).status())
+                        .end());
         return vertx.createHttpServer()
                 .requestHandler(router)
                 .listen(0, "127.0.0.1")

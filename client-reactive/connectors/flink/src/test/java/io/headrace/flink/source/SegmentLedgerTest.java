@@ -28,8 +28,11 @@ final class SegmentLedgerTest {
     @EnumSource
     @Seeded
     void readsExactlyOnceInOrder(FailureMode failures) {
-        Seeds.run(100, RUNS, seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
-                .isEqualTo(Outcome.CORRECT));
+        Seeds.run(
+                100,
+                RUNS,
+                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
+                        .isEqualTo(Outcome.CORRECT));
     }
 
     @ParameterizedTest
@@ -44,7 +47,8 @@ final class SegmentLedgerTest {
     })
     void failsWhenAnyRuleIsDisabled(Rule disabled, FailureMode failures) {
         Seeds.assertAnyFails(
-                RUNS, seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run())
+                RUNS,
+                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run())
                         .isEqualTo(Outcome.CORRECT));
     }
 

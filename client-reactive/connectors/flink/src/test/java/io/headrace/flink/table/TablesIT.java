@@ -231,9 +231,10 @@ final class TablesIT {
             JsonObject row = new JsonObject(event);
             byKey.computeIfAbsent(row.getString("k"), key -> new ArrayList<>()).add(row.getInteger("n"));
         }
-        assertThat(byKey).hasSize(20).allSatisfy((key, numbers) -> assertThat(numbers)
-                .hasSize(rows / 20)
-                .isSorted());
+        assertThat(byKey)
+                .hasSize(20)
+                .allSatisfy(
+                        (key, numbers) -> assertThat(numbers).hasSize(rows / 20).isSorted());
     }
 
     @Test

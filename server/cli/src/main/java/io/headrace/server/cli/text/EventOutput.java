@@ -40,13 +40,12 @@ public final class EventOutput {
 
     public void print(Event<byte[]> event) {
         byte[] value = event.isTombstone() ? new byte[0] : event.value();
-        byte[] line =
-                switch (format) {
-                    case TEXT -> value;
-                    case HEX -> ascii(HexFormat.of().formatHex(value));
-                    case BASE64 -> ascii(Base64.getEncoder().encodeToString(value));
-                    case JSON -> EventJson.of(event).encode().getBytes(StandardCharsets.UTF_8);
-                };
+        byte[] line = switch (format) {
+            case TEXT -> value;
+            case HEX -> ascii(HexFormat.of().formatHex(value));
+            case BASE64 -> ascii(Base64.getEncoder().encodeToString(value));
+            case JSON -> EventJson.of(event).encode().getBytes(StandardCharsets.UTF_8);
+        };
         buffer.writeBytes(line);
         buffer.write('\n');
         if (buffer.size() >= BUFFER_BYTES) {

@@ -166,20 +166,19 @@ final class ControllerIsolationIT {
     private static Message example(Descriptor type, String name) {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         for (FieldDescriptor field : type.getFields()) {
-            Object value =
-                    switch (field.getName()) {
-                        case "minNumSegments", "partitionCount", "primaryKeyLength" -> 1;
-                        case "lease" -> 600_000L;
-                        case "mirror", "readerGroupId" -> new UUID(1, 2).toString();
-                        case "retentionPolicy", "continuationToken", "from", "after" -> null;
-                        default ->
-                            switch (field.getJavaType()) {
-                                case STRING ->
-                                    field.getName().matches("segment|name") ? name + "/" + name + "/0.#epoch.0" : name;
-                                case MESSAGE -> example(field.getMessageType(), name);
-                                default -> null;
-                            };
+            Object value = switch (field.getName()) {
+                case "minNumSegments", "partitionCount", "primaryKeyLength" -> 1;
+                case "lease" -> 600_000L;
+                case "mirror", "readerGroupId" -> new UUID(1, 2).toString();
+                case "retentionPolicy", "continuationToken", "from", "after" -> null;
+                default ->
+                    switch (field.getJavaType()) {
+                        case STRING ->
+                            field.getName().matches("segment|name") ? name + "/" + name + "/0.#epoch.0" : name;
+                        case MESSAGE -> example(field.getMessageType(), name);
+                        default -> null;
                     };
+            };
             if (value != null) {
                 message.setField(field, field.isRepeated() ? List.of(value) : value);
             }

@@ -102,9 +102,10 @@ final class GatewayIsolationIT {
         JsonObject paths = new JsonObject(server.call(SITE, "GET", "/v1/openapi.json", "")).getJsonObject("paths");
         // Deletions come last, so that the other operations find their targets.
         List<Route> routes = Stream.of("GET", "HEAD", "POST", "PATCH", "PUT", "DELETE")
-                .flatMap(method -> paths.fieldNames().stream().flatMap(path -> Stream.ofNullable(
-                                paths.getJsonObject(path).getJsonObject(method.toLowerCase(Locale.ROOT)))
-                        .map(operation -> new Route(method, path, operation))))
+                .flatMap(method -> paths.fieldNames().stream()
+                        .flatMap(path -> Stream.ofNullable(
+                                        paths.getJsonObject(path).getJsonObject(method.toLowerCase(Locale.ROOT)))
+                                .map(operation -> new Route(method, path, operation))))
                 .toList();
         return ScriptedConnections.cases(
                 server,
@@ -164,21 +165,20 @@ final class GatewayIsolationIT {
     private static void openOperation(ScriptedConnections load, SocketOp op) throws Exception {
         String transaction = "'transaction':'" + new UUID(0, 1) + "',";
         // Has no default case, so that an operation without a message does not compile.
-        String fields =
-                switch (op) {
-                    case PUBLISH -> STREAM_FIELD + "'key':'ann/1','text':'value',";
-                    case SUBSCRIBE -> STREAM_FIELD + "'keyPrefix':'ann/','from':'earliest','permits':1000,";
-                    case WATCH -> "'table':'site/state','prefix':'ann/','permits':1,";
-                    case PRODUCER -> STREAM_FIELD + "'producer':'_p#',";
-                    case BEGIN -> STREAM_FIELD + "'lease':10,";
-                    case RESUME, STATUS -> STREAM_FIELD + transaction;
-                    case COMMIT, ABORT -> transaction;
-                    case JOIN -> "'group':'site/g#','streams':['site/events'],'permits':1000,";
-                    case PERMIT -> "'permits':1,";
-                    case ACK, NACK, RELEASE, EXTEND -> "'delivery':'d',";
-                    case AUTHENTICATE -> "'token':'" + server.annTicket() + "',";
-                    case UNSUBSCRIBE, PING -> "";
-                };
+        String fields = switch (op) {
+            case PUBLISH -> STREAM_FIELD + "'key':'ann/1','text':'value',";
+            case SUBSCRIBE -> STREAM_FIELD + "'keyPrefix':'ann/','from':'earliest','permits':1000,";
+            case WATCH -> "'table':'site/state','prefix':'ann/','permits':1,";
+            case PRODUCER -> STREAM_FIELD + "'producer':'_p#',";
+            case BEGIN -> STREAM_FIELD + "'lease':10,";
+            case RESUME, STATUS -> STREAM_FIELD + transaction;
+            case COMMIT, ABORT -> transaction;
+            case JOIN -> "'group':'site/g#','streams':['site/events'],'permits':1000,";
+            case PERMIT -> "'permits':1,";
+            case ACK, NACK, RELEASE, EXTEND -> "'delivery':'d',";
+            case AUTHENTICATE -> "'token':'" + server.annTicket() + "',";
+            case UNSUBSCRIBE, PING -> "";
+        };
         boolean needsAccount = EnumSet.of(SocketOp.BEGIN, SocketOp.RESUME, SocketOp.STATUS, SocketOp.JOIN)
                 .contains(op);
         openSockets(load, needsAccount ? SITE : ann, op, fields, 2 * REPETITIONS);
