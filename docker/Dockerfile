@@ -7,7 +7,7 @@
 # been run in an emulator.
 
 # The build output is architecture-independent, so this stage needs no emulation.
-FROM --platform=$BUILDPLATFORM maven:3.9-eclipse-temurin-17 AS build
+FROM --platform=$BUILDPLATFORM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /headrace
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
@@ -18,7 +18,7 @@ FROM scratch AS distribution
 COPY --from=build /headrace/server/target/headrace /
 COPY server/packaging/licenses /licenses
 
-FROM eclipse-temurin:17-jre-noble
+FROM eclipse-temurin:25-jre-noble
 # A release archive also has documentation and templates, which the image does not need. Only an archive has the SBOM.
 COPY --from=distribution /headrace /LICENSE /sbom*.json /opt/headrace/
 COPY --from=distribution /conf /opt/headrace/conf

@@ -318,7 +318,7 @@ Resources:
           { echo "cannot download ${Release}: upload the archive, or correct Release" && exit 1; }
         echo "${ReleaseSha256}  release.tar.gz" | sha256sum --check --status ||
           { echo "${Release} does not have the checksum ${ReleaseSha256}: correct ReleaseSha256" && exit 1; }
-        for attempt in 1 2 3 4 5; do dnf install -q -y java-17-amazon-corretto-headless && break || sleep 10; done
+        for attempt in 1 2 3 4 5; do dnf install -q -y java-25-amazon-corretto-headless && break || sleep 10; done
         command -v java >/dev/null
         rm -rf lib java && tar -xzf release.tar.gz --strip-components=1 --no-same-owner
         sync -f . && touch installed

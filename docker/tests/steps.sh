@@ -126,8 +126,8 @@ docker_engine() {
 
 # Builds the image from the archive as described in the Dockerfile. No registry is available, so the base image is built from Debian.
 build_image() (
-  docker import /cache/jre.tar eclipse-temurin:17-jre-noble
-  docker tag eclipse-temurin:17-jre-noble maven:3.9-eclipse-temurin-17 # Docker looks it up, although its stage does not run
+  docker import /cache/jre-25.tar eclipse-temurin:25-jre-noble
+  docker tag eclipse-temurin:25-jre-noble maven:3.10-eclipse-temurin-25 # Docker looks it up, although its stage does not run
   cp -a /images/headrace /root/build && cd /root/build
   # Match the size of a published image, which is built from source with only two native libraries each for RocksDB and Zstandard.
   python3 - lib/rocksdbjni-*.jar lib/zstd-jni-*.jar <<'END'
