@@ -58,7 +58,8 @@ final class ApiTest {
         if (!isPublic(type)) {
             return;
         }
-        signatures.add(type.toGenericString());
+        // Only newer JDKs print these modifiers.
+        signatures.add(type.toGenericString().replaceFirst(" (non-)?sealed ", " "));
         if (type.getGenericSuperclass() != null) {
             signatures.add(
                     type.getName() + " extends " + type.getGenericSuperclass().getTypeName());

@@ -231,12 +231,12 @@ final class MachineFaults {
         oracle.awaitReport(victim, LOST_BOOKIE);
     }
 
-    /** The node keeps its session, because its own connections work. */
     /** The machine's own connections work, so it takes part in ZooKeeper's elections. */
     private void blockAllPorts() throws Exception {
         blockPorts(cluster.layout().membersOf(victim));
     }
 
+    /** The node keeps its session, because its own connections work. */
     private void blockIncomingConnections() throws Exception {
         blockPorts(List.of(TestMember.node(victim.number())));
     }
