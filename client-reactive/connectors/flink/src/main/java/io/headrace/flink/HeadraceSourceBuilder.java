@@ -147,8 +147,8 @@ public final class HeadraceSourceBuilder<T> {
     }
 
     /**
-     * Sets the maximum time that a segment waits for a checkpoint if its predecessors were read by different subtasks,
-     * as after a merge. Until the checkpoint completes, the predecessors' last events may still be in flight and could
+     * Sets the maximum time that a segment waits for a checkpoint if a predecessor was read by another subtask,
+     * as after a split or a merge. Until the checkpoint completes, the predecessors' last events may still be in flight and could
      * be overtaken by newer events with the same key. The source triggers the checkpoint immediately.
      *
      * <p>Must not be negative; zero disables the wait. Defaults to one minute, or to zero for bounded jobs without

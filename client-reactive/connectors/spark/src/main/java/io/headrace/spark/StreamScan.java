@@ -30,6 +30,7 @@ final class StreamScan implements Scan {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public Batch toBatch() {
         options.rejectIfSet("is supported only in streaming queries", SparkConnectorOptions.MAX_BYTES_PER_TRIGGER);
         ScanBound start = ScanBound.of(

@@ -1,18 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
-import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
 import org.apache.flink.runtime.checkpoint.CheckpointCoordinator;
-import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Triggers early checkpoints for the enumerator. Flink's source API does not support this, so this class uses Flink
- * internals; no other class does. With an incompatible Flink version, the job falls back to regular checkpoints.
+ * internals. With an incompatible Flink version, the job falls back to regular checkpoints.
  * Confined to the enumerator thread.
  */
 final class EarlyCheckpointTrigger {
@@ -27,10 +25,8 @@ final class EarlyCheckpointTrigger {
     /** Looks up the checkpoint coordinator. The enumerator must have been started. */
     EarlyCheckpointTrigger(SplitEnumeratorContext<?> context) {
         try {
-            Method getter = context.getClass().getDeclaredMethod("getCoordinatorContext");
-            getter.setAccessible(true);
             CheckpointCoordinator found =
-                    ((OperatorCoordinator.Context) getter.invoke(context)).getCheckpointCoordinator();
+                    JobInspector.coordinatorContext(context).getCheckpointCoordinator();
             isCheckpointingDisabled = found == null || !found.isPeriodicCheckpointingConfigured();
             coordinator = isCheckpointingDisabled ? null : found;
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.apache.flink.api.common.eventtime.Watermark;
+import java.util.stream.Collectors;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceEvent;
 import org.apache.flink.api.connector.source.SourceReaderContext;
@@ -41,13 +41,12 @@ public final class HeadraceSourceReader<T>
 
     private final WatermarkHolds holds;
 
-    /**
-     * Subtasks of a bounded source never become idle. The final watermark of a subtask that finishes would make all
-     * events of idle subtasks late, and that of an idle subtask would be ignored.
-     */
-    private final boolean isBounded;
+    /** The watermarks of the segments that Flink is about to report as finished. */
+    private final Map<String, SegmentWatermark> finalWatermarks = new HashMap<>();
 
-    private @Nullable ReaderOutput<T> output;
+    /** Null until the first poll. */
+    private @Nullable SplitOutputs<T> outputs;
+
     private long watermarkMillis = WriterWatermarkTracker.UNKNOWN;
     private int polls;
 
@@ -60,8 +59,10 @@ public final class HeadraceSourceReader<T>
                 context.getConfiguration(),
                 context);
         this.client = client;
-        this.isBounded = settings.end() != null;
-        this.holds = new WatermarkHolds(splitFetcherManager.getQueue()::notifyAvailable);
+        this.holds = new WatermarkHolds(
+                split -> SourceBacklogTracker.unreadBytes(client.client().administration(), split)
+                        .map(bytes -> bytes == 0),
+                splitFetcherManager.getQueue()::notifyAvailable);
         this.watermarks = settings.watermarksFromWriters()
                 ? new WriterWatermarkTracker(client.client(), splitFetcherManager.getQueue()::notifyAvailable)
                 : null;
@@ -97,37 +98,55 @@ public final class HeadraceSourceReader<T>
 
     @Override
     public InputStatus pollNext(ReaderOutput<T> currentOutput) throws Exception {
-        output = currentOutput;
-        applyHolds();
-        InputStatus status = super.pollNext(currentOutput);
+        if (outputs == null) {
+            outputs = new SplitOutputs<>(currentOutput, this::saveFinalWatermark);
+        }
+        holds.check(open.values(), outputs);
+        InputStatus status = super.pollNext(outputs);
         if (watermarks != null
                 && !holds.isStarting()
+                && !open.isEmpty()
                 && (status != InputStatus.MORE_AVAILABLE || ++polls % POLLS_PER_WATERMARK_CHECK == 0)) {
-            emitWatermark(watermarks, currentOutput);
+            emitWatermark(watermarks, outputs);
         }
         return status;
     }
 
-    private void emitWatermark(WriterWatermarkTracker tracker, ReaderOutput<T> currentOutput) throws IOException {
-        List<SegmentSplit> positions = new ArrayList<>(holds.segments());
-        open.values().forEach(state -> positions.add(state.toSplit()));
-        long millis = tracker.watermarkAt(positions);
+    private void emitWatermark(WriterWatermarkTracker tracker, SplitOutputs<T> splits) throws IOException {
+        long millis = tracker.watermarkAt(positions());
         if (millis > watermarkMillis) {
             watermarkMillis = millis;
-            currentOutput.emitWatermark(new Watermark(millis - 1));
+            open.keySet().forEach(segment -> splits.advance(segment, millis - 1));
+            applyHolds();
         }
+    }
+
+    private List<SegmentSplit> positions() {
+        List<SegmentSplit> positions = holds.positions();
+        open.values().forEach(state -> positions.add(state.toSplit()));
+        return positions;
     }
 
     @Override
     protected SegmentState initializedState(SegmentSplit split) {
         SegmentState state = new SegmentState(split);
         open.put(split.splitId(), state);
+        holds.onOpened(split.splitId());
+        watermarkMillis = WriterWatermarkTracker.UNKNOWN; // the new split lacks it
         return state;
     }
 
     @Override
     protected SegmentSplit toSplitType(String splitId, SegmentState state) {
         return state.toSplit();
+    }
+
+    private void saveFinalWatermark(String segment) {
+        finalWatermarks.put(segment, watermarkOf(Objects.requireNonNull(open.get(segment))));
+    }
+
+    private SegmentWatermark watermarkOf(SegmentState segment) {
+        return outputs == null ? SegmentWatermark.UNKNOWN : holds.watermarkOf(segment, outputs);
     }
 
     @Override
@@ -137,21 +156,25 @@ public final class HeadraceSourceReader<T>
             SegmentSplit end = state.toSplit().finishedAt(state.offset());
             open.remove(segment);
             finished.put(segment, end);
-            holds.add(end);
+            holds.onFinished(
+                    end, Objects.requireNonNull(finalWatermarks.get(segment)).millis());
             lengths.put(segment, state.offset());
         });
         applyHolds(); // Flink has just released the segments' own outputs
-        context.sendSourceEventToCoordinator(new SegmentsFinished(lengths));
+        context.sendSourceEventToCoordinator(new SegmentsFinished(lengths, finalWatermarks));
+        finalWatermarks.clear();
     }
 
     private void applyHolds() {
-        if (output != null) {
-            holds.applyTo(output, !isBounded && open.isEmpty());
+        if (outputs != null) {
+            holds.applyTo(outputs);
         }
     }
 
     @Override
     public void notifyNoMoreSplits() {
+        holds.end();
+        applyHolds();
         ((SegmentFetcherManager) splitFetcherManager).notifyNoMoreSplits();
         super.notifyNoMoreSplits();
     }
@@ -160,20 +183,20 @@ public final class HeadraceSourceReader<T>
     public void handleSourceEvents(SourceEvent event) {
         if (event instanceof SegmentsAcknowledged acknowledged) {
             finished.keySet().removeAll(acknowledged.segments());
-        } else if (event instanceof SuccessorsAssigned assigned) {
-            holds.release(assigned.segments());
+        } else if (event instanceof WatermarkHold hold) {
+            holds.set(hold);
             if (watermarks != null) {
-                watermarks.retain(Stream.concat(
-                                open.keySet().stream(),
-                                holds.segments().stream().map(SegmentSplit::splitId))
-                        .toList());
+                watermarks.retain(
+                        positions().stream().map(SegmentSplit::splitId).toList());
             }
             applyHolds();
-            splitFetcherManager.getQueue().notifyAvailable(); // the writer watermark may now advance
+        } else if (event instanceof WatermarkRequest request) {
+            context.sendSourceEventToCoordinator(new WatermarkReport(open.values().stream()
+                    .filter(segment -> request.streams().contains(segment.stream()))
+                    .collect(Collectors.toMap(SegmentState::name, this::watermarkOf))));
         } else if (event instanceof InitialAssignmentComplete) {
             holds.completeStart();
             applyHolds();
-            splitFetcherManager.getQueue().notifyAvailable();
         }
     }
 
@@ -201,6 +224,9 @@ public final class HeadraceSourceReader<T>
         } catch (Exception e) {
             throw new IOException("failed to close the source reader", e);
         } finally {
+            if (outputs != null) {
+                outputs.close();
+            }
             if (watermarks != null) {
                 watermarks.close();
             }

@@ -1,6 +1,10 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
+import static io.headrace.flink.source.LedgerEntry.NOT_READY;
+import static io.headrace.flink.source.LedgerEntry.NO_READER;
+
+import io.headrace.flink.source.LedgerEntry.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -43,17 +47,14 @@ import org.jspecify.annotations.Nullable;
  *       wait until a completed checkpoint covers them. Otherwise, newer events could overtake the previous reader's
  *       events, which may still be in flight or be replayed if only that reader is reset. The wait is bounded because
  *       checkpointing may be disabled.
- *   <li>A reader holds back its watermark for a finished segment until each successor is assigned or waits for an
- *       unfinished predecessor. A successor goes to a reader that still does so, where its events are not late. Holding
- *       any longer would deadlock with watermark alignment, which would pause the unfinished predecessor.
  * </ol>
+ *
+ * <p>{@link HandoverPlanner} chooses the reader of a successor so that its events are not late.
  *
  * <p>Has no dependency on Flink or on a clock. Not thread-safe.
  */
 final class SegmentLedger {
-    private static final int NO_READER = -1;
-    private static final int ANY_READER = -2;
-    private static final long NOT_READY = -1;
+    static final int ANY_READER = -2;
 
     /**
      * A successor segment.
@@ -62,61 +63,9 @@ final class SegmentLedger {
      */
     record SuccessorSplit(SegmentSplit split, Collection<String> predecessors) {}
 
-    private enum Phase {
-        /** Waiting for predecessors or for a reader. */
-        UNASSIGNED,
-        ASSIGNED,
-        /** The reader was reset and has not yet reported its position. */
-        LOST,
-        FINISHED
-    }
-
-    private static final class Entry {
-        /** The start position for the next reader, or the end position if the segment is finished. */
-        private SegmentSplit split;
-        /** The predecessors that are not yet permanently finished. */
-        private final Set<String> predecessors;
-        /** Null until looked up. */
-        private @Nullable List<String> successors;
-
-        private Phase phase = Phase.UNASSIGNED;
-        /**
-         * The reader that holds or has finished the segment, or {@link SegmentLedger#NO_READER} once it is permanently
-         * finished.
-         */
-        private int reader = NO_READER;
-        /** The reader that finished the segment, which is preferred for the successors. */
-        private int finisher = NO_READER;
-        /** Whether the finisher holds back its watermark for this segment (rule 8). */
-        private boolean holdsWatermark;
-        /** The time at which the segment became assignable, disregarding rule 7. */
-        private long readyMillis = NOT_READY;
-
-        Entry(SegmentSplit split, Collection<String> predecessors) {
-            this.split = split;
-            this.predecessors = new HashSet<>(predecessors);
-            if (split.isFinished()) {
-                phase = Phase.FINISHED;
-            }
-        }
-
-        void unassign(SegmentSplit from) {
-            split = from;
-            phase = Phase.UNASSIGNED;
-            reader = NO_READER;
-            readyMillis = NOT_READY;
-        }
-
-        void finish(int readerId, long length) {
-            split = split.finishedAt(length);
-            phase = Phase.FINISHED;
-            reader = readerId;
-            finisher = readerId;
-        }
-    }
-
-    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, LedgerEntry> entries = new HashMap<>();
     private final Set<Integer> readers = new TreeSet<>();
+    private final HandoverPlanner handovers = new HandoverPlanner(this, entries);
 
     /** Readers that have yet to register and may report segments. */
     private final Set<Integer> pendingReaders = new TreeSet<>();
@@ -124,10 +73,14 @@ final class SegmentLedger {
     /** The provisionally finished segments at the start of each checkpoint, by checkpoint ID. */
     private final NavigableMap<Long, List<String>> finishedAt = new TreeMap<>();
 
+    HandoverPlanner handovers() {
+        return handovers;
+    }
+
     /** Restores from a checkpoint. Assignment resumes once all readers have reported their restored segments. */
     void restore(Collection<KnownSegment> segments, int parallelism) {
         for (KnownSegment segment : segments) {
-            Entry entry = new Entry(segment.split(), segment.predecessors());
+            LedgerEntry entry = new LedgerEntry(segment.split(), segment.predecessors());
             entry.successors = segment.successors().orElse(null);
             entries.put(segment.split().splitId(), entry);
         }
@@ -139,12 +92,12 @@ final class SegmentLedger {
 
     /** Adds the initial segments to read. */
     void addInitialSegments(Collection<SegmentSplit> segments) {
-        segments.forEach(split -> entries.putIfAbsent(split.splitId(), new Entry(split, Set.of())));
+        segments.forEach(split -> entries.putIfAbsent(split.splitId(), new LedgerEntry(split, Set.of())));
     }
 
     /** Records that a reader has reached the end of a segment. */
     void finish(int reader, String segment, long length) {
-        Entry entry = entries.get(segment);
+        LedgerEntry entry = entries.get(segment);
         if (entry != null && entry.phase == Phase.ASSIGNED && entry.reader == reader) {
             entry.finish(reader, length);
             entry.holdsWatermark = true;
@@ -173,7 +126,7 @@ final class SegmentLedger {
      * position.
      */
     void setSuccessors(String segment, List<SuccessorSplit> successorSplits) {
-        Entry entry = entries.get(segment);
+        LedgerEntry entry = entries.get(segment);
         if (entry == null) {
             return;
         }
@@ -182,9 +135,20 @@ final class SegmentLedger {
                 .toList();
         for (SuccessorSplit successor : successorSplits) {
             entries.computeIfAbsent(
-                    successor.split().splitId(), absent -> new Entry(successor.split(), successor.predecessors()));
+                    successor.split().splitId(),
+                    absent -> new LedgerEntry(successor.split(), successor.predecessors()));
         }
         pruneFinished();
+    }
+
+    /** Records the segments that are open for writing in each stream, as fetched after the last {@link #setSuccessors}. */
+    void setCurrentSegments(Map<String, Set<String>> byStream) {
+        entries.forEach((name, entry) -> {
+            Set<String> current = byStream.get(SegmentNames.stream(name));
+            if (current != null) {
+                entry.isCurrent = current.contains(name);
+            }
+        });
     }
 
     /** Returns the segments that do not wait for a predecessor. Together they are the position of the job. */
@@ -211,7 +175,8 @@ final class SegmentLedger {
         expired.stream().filter(this::isUnassigned).toList().forEach(entries::remove);
         entries.values().forEach(entry -> entry.predecessors.removeAll(expired));
         List<String> started = expired.stream().filter(entries::containsKey).toList();
-        replacements.forEach(split -> entries.computeIfAbsent(split.splitId(), absent -> new Entry(split, Set.of()))
+        replacements.forEach(split -> entries.computeIfAbsent(
+                        split.splitId(), absent -> new LedgerEntry(split, Set.of()))
                 .predecessors
                 .addAll(started));
         List<SuccessorSplit> successors = replacements.stream()
@@ -228,14 +193,12 @@ final class SegmentLedger {
     void reset(int reader, Collection<SegmentSplit> assigned) {
         readers.remove(reader);
         pendingReaders.add(reader);
-        for (Entry entry : entries.values()) {
+        for (LedgerEntry entry : entries.values()) {
             if (entry.phase == Phase.ASSIGNED && entry.reader == reader) {
                 entry.phase = Phase.LOST;
             }
-            if (entry.finisher == reader) {
-                entry.holdsWatermark = false;
-            }
         }
+        handovers.onReaderReset(reader);
         assigned.forEach(split -> reopen(reader, split));
     }
 
@@ -262,16 +225,16 @@ final class SegmentLedger {
     }
 
     private void reopen(int reader, SegmentSplit split) {
-        Entry entry = entries.computeIfAbsent(split.splitId(), absent -> new Entry(split, Set.of()));
+        LedgerEntry entry = entries.computeIfAbsent(split.splitId(), absent -> new LedgerEntry(split, Set.of()));
         if (entry.phase == Phase.LOST || (entry.phase == Phase.FINISHED && entry.reader == reader)) {
             entry.unassign(split);
         }
     }
 
     private void restoreFinished(int reader, SegmentSplit split) {
-        Entry entry = entries.get(split.splitId());
+        LedgerEntry entry = entries.get(split.splitId());
         if (entry == null) {
-            entry = new Entry(split, Set.of());
+            entry = new LedgerEntry(split, Set.of());
             entries.put(split.splitId(), entry);
             // Only provisionally finished: the reader may be reset to the same checkpoint again.
             entry.finish(reader, split.offset());
@@ -294,18 +257,20 @@ final class SegmentLedger {
             }
         });
         finishedAt.put(checkpointId, finished);
+        handovers.onCheckpointStarted(checkpointId);
         return known;
     }
 
     /** Completes a checkpoint. Segments that were finished when it started become permanently finished. */
     void complete(long checkpointId) {
         for (String segment : Objects.requireNonNullElse(finishedAt.get(checkpointId), List.<String>of())) {
-            Entry entry = entries.get(segment);
+            LedgerEntry entry = entries.get(segment);
             if (entry != null && entry.phase == Phase.FINISHED) {
                 entry.reader = NO_READER;
             }
         }
         finishedAt.headMap(checkpointId, true).clear();
+        handovers.onCheckpointCompleted(checkpointId);
         pruneFinished();
     }
 
@@ -320,7 +285,7 @@ final class SegmentLedger {
      */
     private void pruneFinished() {
         entries.entrySet().removeIf(mapping -> {
-            Entry entry = mapping.getValue();
+            LedgerEntry entry = mapping.getValue();
             List<String> successors = entry.successors;
             if (entry.phase != Phase.FINISHED
                     || entry.reader != NO_READER
@@ -329,7 +294,7 @@ final class SegmentLedger {
                 return false;
             }
             for (String successor : successors) {
-                Entry next = entries.get(successor);
+                LedgerEntry next = entries.get(successor);
                 if (next != null) {
                     next.predecessors.remove(mapping.getKey());
                 }
@@ -338,8 +303,8 @@ final class SegmentLedger {
         });
     }
 
-    private boolean isUnassigned(String segment) {
-        Entry entry = entries.get(segment);
+    boolean isUnassigned(String segment) {
+        LedgerEntry entry = entries.get(segment);
         return entry != null && entry.phase == Phase.UNASSIGNED;
     }
 
@@ -353,18 +318,19 @@ final class SegmentLedger {
      * segments. Adjacent segments go to the same reader, so that most merges need no handover.
      *
      * @param parallelism the expected number of readers; those that hold no segments may register later
-     * @param handOverWaitMillis the maximum wait under rule 7
+     * @param handOverWaitMillis the maximum wait for a checkpoint
+     * @param mayMove whether the job allows a successor to move to another reader
      * @return the new assignments by reader
      */
-    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis) {
+    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis, boolean mayMove) {
         Map<Integer, List<SegmentSplit>> assigned = new LinkedHashMap<>();
         if (!pendingReaders.isEmpty() || readers.isEmpty()) {
             return assigned;
         }
-        List<Entry> ready = new ArrayList<>();
+        List<LedgerEntry> ready = new ArrayList<>();
         Map<Integer, Integer> loads = new TreeMap<>();
         readers.forEach(reader -> loads.put(reader, 0));
-        for (Entry entry : entries.values()) {
+        for (LedgerEntry entry : entries.values()) {
             if (entry.phase == Phase.ASSIGNED) {
                 loads.merge(entry.reader, 1, Integer::sum);
             } else if (isReady(entry)) {
@@ -373,21 +339,30 @@ final class SegmentLedger {
         }
         int open = ready.size() + loads.values().stream().mapToInt(load -> load).sum();
         int share = (open + parallelism - 1) / parallelism;
-        ready.sort(Comparator.comparing((Entry entry) -> SegmentNames.stream(entry.split.splitId()))
-                .thenComparing(entry -> entry.split.low())
+        ready.sort(Comparator.comparing((LedgerEntry entry) -> SegmentNames.stream(entry.split.splitId()))
+                .thenComparingDouble(entry -> entry.split.low())
                 .thenComparing(entry -> entry.split.splitId()));
+        handovers.advanceWatermarks();
+        if (mayMove) {
+            handovers.reserve(ready, loads, open / parallelism);
+        }
         int last = NO_READER;
-        for (Entry entry : ready) {
+        for (LedgerEntry entry : ready) {
             if (entry.readyMillis == NOT_READY) {
                 entry.readyMillis = nowMillis;
             }
-            int reader = nowMillis - entry.readyMillis >= handOverWaitMillis ? ANY_READER : eligibleReader(entry);
-            if (reader == ANY_READER) {
+            boolean isOverdue = nowMillis - entry.readyMillis >= handOverWaitMillis;
+            int reader = eligibleReader(entry);
+            LedgerEntry leader = handovers.leaderOf(entry);
+            if (leader != null) {
+                reader = handovers.handOver(entry, leader.finisher, reader, loads, isOverdue);
+            } else if (isOverdue || reader == ANY_READER) {
                 reader = chooseReader(entry, loads, last, share);
             }
             if (reader != NO_READER) {
                 entry.phase = Phase.ASSIGNED;
                 entry.reader = reader;
+                entry.target = NO_READER;
                 loads.merge(reader, 1, Integer::sum);
                 assigned.computeIfAbsent(reader, absent -> new ArrayList<>()).add(entry.split);
                 last = reader;
@@ -396,27 +371,19 @@ final class SegmentLedger {
         return assigned;
     }
 
-    private boolean isReady(Entry entry) {
+    boolean isReady(LedgerEntry entry) {
         return entry.phase == Phase.UNASSIGNED
                 && entry.predecessors.stream().allMatch(name -> {
-                    Entry predecessor = entries.get(name);
-                    return predecessor != null && isResolved(predecessor);
+                    LedgerEntry predecessor = entries.get(name);
+                    return predecessor != null && predecessor.isResolved();
                 });
     }
 
-    /**
-     * Returns whether a segment is finished and its successors are known. Without the second condition, a pruned
-     * segment could be re-added by a late successor lookup.
-     */
-    private static boolean isResolved(Entry entry) {
-        return entry.phase == Phase.FINISHED && entry.successors != null;
-    }
-
-    /** Returns the only reader that rule 7 allows for a segment, or {@link #ANY_READER} or {@link #NO_READER}. */
-    private int eligibleReader(Entry entry) {
+    /** Returns the only reader that rule 7 allows for a segment, or {@link #ANY_READER} or {@link LedgerEntry#NO_READER}. */
+    int eligibleReader(LedgerEntry entry) {
         int only = ANY_READER;
         for (String name : entry.predecessors) {
-            Entry predecessor = entries.get(name);
+            LedgerEntry predecessor = entries.get(name);
             if (predecessor != null && predecessor.reader != NO_READER) {
                 if (only != ANY_READER && only != predecessor.reader) {
                     return NO_READER;
@@ -427,12 +394,11 @@ final class SegmentLedger {
         return only;
     }
 
-    private int chooseReader(Entry entry, Map<Integer, Integer> loads, int last, int share) {
-        boolean isHeld = isWatermarkHeldFor(entry);
+    /** Chooses the reader of a segment for which none holds back its watermark, as after a start or a restore. */
+    private int chooseReader(LedgerEntry entry, Map<Integer, Integer> loads, int last, int share) {
         List<Integer> finishers = entry.predecessors.stream()
                 .map(entries::get)
                 .filter(predecessor -> predecessor != null && loads.containsKey(predecessor.finisher))
-                .filter(predecessor -> predecessor.holdsWatermark || !isHeld)
                 .map(predecessor -> predecessor.finisher)
                 .toList();
         if (finishers.isEmpty() && loads.getOrDefault(last, share) < share) {
@@ -445,11 +411,11 @@ final class SegmentLedger {
                 .orElse(NO_READER);
     }
 
-    /** Returns the segments that are blocked only on a checkpoint (rule 7). */
+    /** Returns the segments that are blocked only on a checkpoint. */
     Set<String> awaitingCheckpoint() {
         Set<String> waiting = new HashSet<>();
         entries.forEach((name, entry) -> {
-            if (isReady(entry) && eligibleReader(entry) == NO_READER) {
+            if (isReady(entry) && (eligibleReader(entry) == NO_READER || handovers.isWatermarkHeldFor(entry))) {
                 waiting.add(name);
             }
         });
@@ -467,22 +433,14 @@ final class SegmentLedger {
         return openSegments().stream().map(SegmentNames::stream).collect(Collectors.toSet())::contains;
     }
 
-    /** Ends the watermark hold for a finished segment if rule 8 allows it, and returns whether it did. */
-    boolean tryReleaseWatermark(String segment) {
-        Entry entry = entries.get(segment);
-        if (entry == null) {
-            return true;
-        }
-        if (entry.successors == null
-                || entry.successors.stream().map(entries::get).anyMatch(this::needsWatermarkHold)) {
-            return false;
-        }
-        entry.holdsWatermark = false;
-        return true;
+    /** Returns whether a finished segment's successors are known, so that {@link HandoverPlanner#holds} covers them. */
+    boolean knowsSuccessorsOf(String segment) {
+        LedgerEntry entry = entries.get(segment);
+        return entry == null || entry.successors != null;
     }
 
     /** Returns whether a segment is unassigned although no predecessor is left to keep the watermark below its events. */
-    private boolean needsWatermarkHold(@Nullable Entry entry) {
+    private boolean needsWatermarkHold(@Nullable LedgerEntry entry) {
         return entry != null
                 && entry.phase == Phase.UNASSIGNED
                 && entry.predecessors.stream()
@@ -490,14 +448,8 @@ final class SegmentLedger {
                         .allMatch(predecessor -> predecessor != null && predecessor.phase == Phase.FINISHED);
     }
 
-    private boolean isWatermarkHeldFor(Entry entry) {
-        return entry.predecessors.stream()
-                .map(entries::get)
-                .anyMatch(predecessor -> predecessor != null && predecessor.holdsWatermark);
-    }
-
     /**
-     * Returns whether rule 8 protects all segments that have yet to be assigned. This is not so directly after a start or a
+     * Returns whether holds protect all segments that have yet to be assigned. This is not so directly after a start or a
      * restore, when any reader may still receive a segment with old events.
      */
     boolean isInitialAssignmentComplete() {
@@ -505,19 +457,19 @@ final class SegmentLedger {
                 && entries.values().stream()
                         .allMatch(entry -> entry.phase == Phase.FINISHED
                                 ? entry.successors != null || entry.holdsWatermark
-                                : !needsWatermarkHold(entry) || isWatermarkHeldFor(entry));
+                                : !needsWatermarkHold(entry) || handovers.isWatermarkHeldFor(entry));
     }
 
     /** Returns whether all segments are finished and no successors remain. */
     boolean isDone() {
-        return entries.values().stream().allMatch(SegmentLedger::isResolved);
+        return entries.values().stream().allMatch(LedgerEntry::isResolved);
     }
 
     /** Returns the segments that are unfinished or whose successors are unknown. */
     List<String> openSegments() {
         List<String> open = new ArrayList<>();
         entries.forEach((name, entry) -> {
-            if (!isResolved(entry)) {
+            if (!entry.isResolved()) {
                 open.add(name);
             }
         });

@@ -32,6 +32,14 @@ final class SegmentState {
         return split.withOffset(offset).withHistory(history);
     }
 
+    String name() {
+        return split.splitId();
+    }
+
+    String stream() {
+        return stream;
+    }
+
     long offset() {
         return offset;
     }

@@ -4,6 +4,7 @@ package io.headrace.flink.source;
 import io.headrace.client.Administration;
 import io.headrace.client.StreamName;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +32,13 @@ final class SourceBacklogTracker {
         return bytes;
     }
 
+    /** Asks the server for the number of bytes after a position. */
+    static Single<Long> unreadBytes(Administration administration, SegmentSplit split) {
+        return administration
+                .segmentLength(StreamName.of(SegmentNames.stream(split.splitId())), SegmentNames.id(split.splitId()))
+                .map(length -> Math.max(0, Math.min(length, split.end()) - split.offset()));
+    }
+
     /** Fetches the segment lengths if the polling interval has elapsed. Must not be called concurrently. */
     void update(Collection<SegmentSplit> open) {
         long now = System.nanoTime();
@@ -42,12 +50,7 @@ final class SourceBacklogTracker {
                 + TimeUnit.MILLISECONDS.toNanos(MILLIS_PER_SEGMENT * open.size());
         var unused = Flowable.fromIterable(List.copyOf(open))
                 .flatMapSingle(
-                        split -> administration
-                                .segmentLength(
-                                        StreamName.of(SegmentNames.stream(split.splitId())),
-                                        SegmentNames.id(split.splitId()))
-                                .map(length -> Math.max(0, Math.min(length, split.end()) - split.offset()))
-                                .onErrorReturnItem(0L),
+                        split -> unreadBytes(administration, split).onErrorReturnItem(0L),
                         false,
                         MAX_CONCURRENT_REQUESTS)
                 .reduce(0L, Long::sum)

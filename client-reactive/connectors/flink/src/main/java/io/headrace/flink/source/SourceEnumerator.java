@@ -10,12 +10,14 @@ import io.headrace.flink.StartingPosition;
 import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
 import io.headrace.flink.source.SplitDiscoverer.DiscoveredStream;
 import io.headrace.flink.source.SplitDiscoverer.HistoryGap;
+import io.headrace.flink.source.SplitDiscoverer.SuccessorLookup;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,8 +58,14 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** Segments that are still waiting after a checkpoint was triggered for them. */
     private final Set<String> triggeredFor = new HashSet<>();
 
-    /** Maps each finished segment to the subtask that holds back the watermark for it. */
-    private final Map<String, Integer> watermarkHolds = new HashMap<>();
+    /** Maps each finished segment to its subtask, until that has been told that the successors are known. */
+    private final Map<String, Integer> unresolved = new HashMap<>();
+
+    /** The last hold that each subtask has received. */
+    private final Map<Integer, WatermarkHold> holds = new HashMap<>();
+
+    /** Subtasks that have yet to answer a {@link WatermarkRequest}. */
+    private final Set<Integer> reportingSubtasks = new HashSet<>();
 
     /** Subtasks that have been notified that their initial assignment is complete. */
     private final Set<Integer> initializedSubtasks = new HashSet<>();
@@ -71,6 +79,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** Whether the starting position has been resolved. */
     private boolean isInitialized;
 
+    private boolean mayMoveSegments;
     private boolean isDiscovering;
     private boolean isFetchingSuccessors;
 
@@ -108,6 +117,12 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         client = shared;
         discoverer = new SplitDiscoverer(shared.client(), settings);
         checkpoints = new EarlyCheckpointTrigger(context);
+        Optional<String> obstacle = JobInspector.findHandoverObstacle(context);
+        mayMoveSegments = obstacle.isEmpty();
+        if (context.currentParallelism() > 1 && !isBoundedWithoutCheckpoints()) {
+            obstacle.ifPresent(
+                    reason -> LOG.warn("The successors of a segment stay with its subtask, because {}", reason));
+        }
         context.metricGroup().setUnassignedSplitsGauge(() -> unassigned);
         context.callAsync(() -> true, (tick, ignored) -> onTick(), 0, TICK_MILLIS);
     }
@@ -120,6 +135,21 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         discoverStreams();
         fetchSuccessors();
         assign();
+        requestWatermarks();
+    }
+
+    private void requestWatermarks() {
+        Set<String> streams = ledger.handovers().followedStreams(willFlush());
+        if (!streams.isEmpty() && areSubtasksReachable()) {
+            ledger.readers().stream()
+                    .filter(reportingSubtasks::add)
+                    .forEach(subtask -> context.sendEventToSourceReader(subtask, new WatermarkRequest(streams)));
+        }
+    }
+
+    /** Sending to a closed subtask would fail the job. */
+    private boolean areSubtasksReachable() {
+        return closingSubtasks.isEmpty() && context.registeredReaders().keySet().containsAll(ledger.readers());
     }
 
     private void discoverStreams() {
@@ -198,8 +228,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         context.callAsync(() -> lookup.findSuccessors(finished, open, endsCopy), this::onSuccessorsFetched);
     }
 
-    private void onSuccessorsFetched(
-            @Nullable Map<String, List<SuccessorSplit>> successors, @Nullable Throwable failure) {
+    private void onSuccessorsFetched(@Nullable SuccessorLookup lookup, @Nullable Throwable failure) {
         isFetchingSuccessors = false;
         if (isClosed) {
             return;
@@ -208,7 +237,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             fetchHistoryGaps();
             return;
         }
-        if (successors == null) {
+        if (lookup == null) {
             if (failure instanceof NotFoundException) {
                 throw new IllegalStateException(
                         "failed to look up successor segments: " + failure.getMessage(), failure);
@@ -216,9 +245,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             LOG.warn("Successor lookup failed; will retry", failure);
             return;
         }
-        successors.forEach(ledger::setSuccessors);
+        lookup.successors().forEach(ledger::setSuccessors);
+        ledger.setCurrentSegments(lookup.currentSegments());
         if (settings.end() == null) {
-            recordSealedStreams(successors);
+            recordSealedStreams(lookup.successors());
         }
         fetchSuccessors();
         assign();
@@ -268,32 +298,40 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     }
 
     private void assign() {
-        Map<Integer, ReaderInfo> registered = context.registeredReaders();
-        if (!closingSubtasks.isEmpty() || !registered.keySet().containsAll(ledger.readers())) {
-            return; // assigning splits to a closed subtask would fail the job
+        if (!areSubtasksReachable()) {
+            return;
         }
         Map<Integer, List<SegmentSplit>> assigned = ledger.assign(
-                context.currentParallelism(), nowMillis(), handOverWait().toMillis());
+                context.currentParallelism(), nowMillis(), handOverWait().toMillis(), mayMoveSegments);
         if (!assigned.isEmpty()) {
             context.assignSplits(new SplitsAssignment<>(assigned));
         }
         unassigned = ledger.unassignedCount();
+        sendWatermarkHolds();
         triggerCheckpoint();
-        releaseWatermarkHolds();
         notifyInitialAssignment();
         if (settings.end() != null && isInitialized && ledger.isDone()) {
-            registered.keySet().stream().filter(finishedSubtasks::add).forEach(subtask -> {
-                ledger.retire(subtask);
-                context.signalNoMoreSplits(subtask);
-            });
+            context.registeredReaders().keySet().stream()
+                    .filter(finishedSubtasks::add)
+                    .forEach(subtask -> {
+                        ledger.retire(subtask);
+                        context.signalNoMoreSplits(subtask);
+                    });
         }
     }
 
+    private boolean isBoundedWithoutCheckpoints() {
+        return settings.end() != null && checkpoints != null && checkpoints.isCheckpointingDisabled();
+    }
+
+    /** Returns whether a checkpoint or the end of the input will flush the operators. */
+    private boolean willFlush() {
+        return settings.end() != null || (checkpoints != null && !checkpoints.isCheckpointingDisabled());
+    }
+
     private Duration handOverWait() {
-        boolean isBoundedWithoutCheckpoints =
-                settings.end() != null && checkpoints != null && checkpoints.isCheckpointingDisabled();
         return Objects.requireNonNullElse(
-                settings.handOverWait(), isBoundedWithoutCheckpoints ? Duration.ZERO : DEFAULT_HANDOVER_WAIT);
+                settings.handOverWait(), isBoundedWithoutCheckpoints() ? Duration.ZERO : DEFAULT_HANDOVER_WAIT);
     }
 
     /**
@@ -304,7 +342,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         Set<String> waiting = ledger.awaitingCheckpoint();
         triggeredFor.retainAll(waiting);
         if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
-            LOG.info("Triggered an early checkpoint for {} merged segment(s)", waiting.size());
+            LOG.info("Triggered an early checkpoint for the handover of {} segment(s)", waiting.size());
             triggeredFor.addAll(waiting);
         }
     }
@@ -320,19 +358,19 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
     }
 
-    /** Notifies subtasks to release the watermark holds that no successor needs. */
-    private void releaseWatermarkHolds() {
-        Map<Integer, Set<String>> released = new TreeMap<>();
-        watermarkHolds.entrySet().removeIf(entry -> {
-            boolean canRelease = ledger.tryReleaseWatermark(entry.getKey());
-            if (canRelease) {
-                released.computeIfAbsent(entry.getValue(), absent -> new HashSet<>())
-                        .add(entry.getKey());
+    private void sendWatermarkHolds() {
+        Map<Integer, Set<String>> resolved = new HashMap<>();
+        unresolved
+                .entrySet()
+                .removeIf(entry -> ledger.knowsSuccessorsOf(entry.getKey())
+                        && resolved.computeIfAbsent(entry.getValue(), absent -> new HashSet<>())
+                                .add(entry.getKey()));
+        ledger.handovers().holds(willFlush()).forEach((subtask, hold) -> {
+            WatermarkHold previous = Objects.requireNonNullElse(holds.put(subtask, hold), WatermarkHold.NONE);
+            if (!hold.equals(previous) || resolved.containsKey(subtask)) {
+                context.sendEventToSourceReader(subtask, hold.withResolved(resolved.getOrDefault(subtask, Set.of())));
             }
-            return canRelease;
         });
-        released.forEach(
-                (subtask, segments) -> context.sendEventToSourceReader(subtask, new SuccessorsAssigned(segments)));
     }
 
     @Override
@@ -348,7 +386,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     @Override
     public void addSplitsBack(List<SegmentSplit> splits, int subtask) {
         ledger.reset(subtask, splits);
-        watermarkHolds.values().removeIf(holder -> holder == subtask);
+        unresolved.values().removeIf(holder -> holder == subtask);
+        holds.remove(subtask);
+        reportingSubtasks.remove(subtask);
         initializedSubtasks.remove(subtask);
         finishedSubtasks.remove(subtask);
         closingSubtasks.remove(subtask);
@@ -362,14 +402,19 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     @Override
     public void handleSourceEvent(int subtask, SourceEvent event) {
         if (event instanceof SegmentsFinished finished) {
+            ledger.handovers().updateWatermarks(subtask, finished.watermarks());
             finished.lengths().forEach((segment, length) -> {
                 ledger.finish(subtask, segment, length);
-                watermarkHolds.put(segment, subtask);
+                unresolved.put(segment, subtask);
             });
             if (context.registeredReaders().containsKey(subtask) && !closingSubtasks.contains(subtask)) {
                 context.sendEventToSourceReader(
                         subtask, new SegmentsAcknowledged(finished.lengths().keySet()));
             }
+            scheduleAssignment();
+        } else if (event instanceof WatermarkReport report) {
+            reportingSubtasks.remove(subtask);
+            ledger.handovers().updateWatermarks(subtask, report.watermarks());
             scheduleAssignment();
         } else if (event instanceof CheckpointPositionsEvent positions) {
             cuts.add(subtask, positions);

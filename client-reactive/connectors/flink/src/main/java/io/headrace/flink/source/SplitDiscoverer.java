@@ -54,6 +54,14 @@ final class SplitDiscoverer {
     /** The segments of a stream that have expired from its history, and the oldest retained segments that follow them. */
     record HistoryGap(String stream, Set<String> expired, List<SegmentSplit> replacements) {}
 
+    /**
+     * The result of a successor lookup.
+     *
+     * @param successors the successors of each finished segment
+     * @param currentSegments by stream, the segments that were open for writing afterwards
+     */
+    record SuccessorLookup(Map<String, List<SuccessorSplit>> successors, Map<String, Set<String>> currentSegments) {}
+
     private final HeadraceClient client;
     private final Administration administration;
     private final SourceSettings settings;
@@ -206,10 +214,11 @@ final class SplitDiscoverer {
      * @param open the qualified names of all segments that are unfinished or whose successors are unknown
      * @param ends the stopping offsets of all streams
      */
-    Map<String, List<SuccessorSplit>> findSuccessors(
+    SuccessorLookup findSuccessors(
             Collection<String> finished, Collection<String> open, Map<String, Map<Long, Long>> ends) {
         Map<String, List<Long>> openByStream = byStream(open);
         Map<String, List<SuccessorSplit>> successorSplits = new HashMap<>();
+        Map<String, Set<String>> currentSegments = new HashMap<>();
         byStream(finished).forEach((stream, ids) -> {
             StreamName name = StreamName.of(stream);
             Map<Long, List<Successor>> prefetched = new HashMap<>();
@@ -223,8 +232,13 @@ final class SplitDiscoverer {
                     ReadFrontier.resultOf(frontier.successors(id, streamOpenSegments)).stream()
                             .map(successor -> toSuccessorSplit(stream, successor, frontier, history))
                             .toList()));
+            currentSegments.put(
+                    stream,
+                    administration.currentSegments(name).blockingGet().stream()
+                            .map(segment -> SegmentNames.of(stream, segment.id()))
+                            .collect(Collectors.toSet()));
         });
-        return successorSplits;
+        return new SuccessorLookup(successorSplits, currentSegments);
     }
 
     /**

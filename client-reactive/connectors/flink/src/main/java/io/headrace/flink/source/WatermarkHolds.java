@@ -1,38 +1,69 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
+import io.reactivex.rxjava3.core.Single;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.flink.api.connector.source.ReaderOutput;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a subtask's watermark from advancing while it may receive segments with older events: until its initial
- * assignment is complete, and between finishing a segment and receiving the successors. Flink takes the minimum over all
- * split outputs, so a placeholder output without events has this effect. Confined to the task thread.
+ * Keeps a subtask active, and its watermark from advancing, while older events may still follow:
+ *
+ * <ul>
+ *   <li>until its initial assignment is complete,
+ *   <li>for a finished segment, until the enumerator knows its successors,
+ *   <li>for the enumerator's {@link WatermarkHold},
+ *   <li>for a segment without new events, until it has exceeded the idle timeout and the server confirms that none are unread.
+ * </ul>
+ *
+ * <p>Confined to the task thread.
  */
 final class WatermarkHolds {
-    private static final String PLACEHOLDER = "unassigned segments";
 
-    /** An idle timeout also applies to the placeholder, so it is replaced at this interval. */
-    private static final long RENEWAL_MILLIS = 50;
+    /** Segments without new events are found at this interval, so an idle timeout must be at least twice as long. */
+    private static final long CHECK_MILLIS = 50;
 
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The state of an open segment at the last check. */
+    private static final class Activity {
+        private long offset = -1;
+        private boolean isQuiet = true;
+        private @Nullable CompletableFuture<Boolean> isFullyRead;
+        private long lookupNanos;
+
+        boolean isIdle() {
+            return isFullyRead != null && isFullyRead.getNow(false);
+        }
+    }
+
+    private record Finished(SegmentSplit split, long millis) {}
+
+    private final Function<SegmentSplit, Single<Boolean>> isFullyRead;
     private final Runnable wakeUp;
-    private final Map<String, SegmentSplit> segments = new HashMap<>();
+    private final Map<String, Activity> activities = new HashMap<>();
+    private final Map<String, Finished> finished = new HashMap<>();
+    private WatermarkHold requested = WatermarkHold.NONE;
     private boolean isStarting = true;
-    private boolean hasPlaceholder;
-    private boolean isIdle;
-    private volatile boolean isRenewalDue = true;
+    private boolean isEnding;
+    private volatile boolean isCheckDue = true;
 
     /**
      * Creates the holds of a subtask that is starting.
      *
-     * @param wakeUp called on any thread to request a call of {@link #applyTo}
+     * @param isFullyRead asks the server whether a position is at the end of its segment
+     * @param wakeUp called on any thread when a {@link #check} is due
      */
-    WatermarkHolds(Runnable wakeUp) {
+    WatermarkHolds(Function<SegmentSplit, Single<Boolean>> isFullyRead, Runnable wakeUp) {
+        this.isFullyRead = isFullyRead;
         this.wakeUp = wakeUp;
     }
 
@@ -44,56 +75,90 @@ final class WatermarkHolds {
         return isStarting;
     }
 
-    void add(SegmentSplit finished) {
-        segments.put(finished.splitId(), finished);
+    /** Keeps the subtask active until it ends, because Flink ignores the final watermark of an idle one. */
+    void end() {
+        isEnding = true;
     }
 
-    void release(Set<String> finished) {
-        finished.forEach(segments::remove);
+    void onOpened(String segment) {
+        activities.put(segment, new Activity());
     }
 
-    /** Returns the finished segments that hold back the watermark. */
-    Collection<SegmentSplit> segments() {
-        return segments.values();
+    /** Returns the watermark of an open segment. */
+    SegmentWatermark watermarkOf(SegmentState segment, SplitOutputs<?> outputs) {
+        Activity activity = activities.get(segment.name());
+        return new SegmentWatermark(
+                Math.max(outputs.watermarkOf(segment.name()).millis(), outputs.subtaskWatermark()),
+                activity != null && activity.offset == segment.offset() && activity.isIdle());
     }
 
-    /**
-     * Updates the output. After {@link #add}, this must happen before Flink next combines the watermarks.
-     *
-     * @param mayBeIdle whether to mark the subtask as idle if nothing is held
-     */
-    void applyTo(ReaderOutput<?> output, boolean mayBeIdle) {
-        boolean isHeld = isStarting || !segments.isEmpty();
-        boolean shouldRenew = isHeld && isRenewalDue;
-        if (hasPlaceholder && (!isHeld || shouldRenew)) {
-            output.releaseOutputForSplit(PLACEHOLDER);
-            hasPlaceholder = false;
-        }
-        if (isHeld && !hasPlaceholder) {
-            output.createOutputForSplit(PLACEHOLDER);
-            hasPlaceholder = true;
-        }
-        if (shouldRenew) {
-            scheduleRenewal();
-        }
-        boolean wasIdle = isIdle;
-        isIdle = mayBeIdle && !isHeld;
-        if (isIdle && !wasIdle) {
-            // Flink tracks the split outputs separately, and they stay active when the last one is released.
-            output.createOutputForSplit(PLACEHOLDER).markIdle();
-            output.releaseOutputForSplit(PLACEHOLDER);
-        }
-        if (isIdle) {
-            output.markIdle();
-        }
+    void onFinished(SegmentSplit split, long millis) {
+        activities.remove(split.splitId());
+        finished.put(split.splitId(), new Finished(split, millis));
     }
 
-    private void scheduleRenewal() {
-        isRenewalDue = false;
-        CompletableFuture.delayedExecutor(RENEWAL_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+    void set(WatermarkHold hold) {
+        requested = hold;
+        finished.keySet().removeAll(hold.resolved());
+    }
+
+    /** Returns the positions that hold back the watermark, apart from those of the open segments. */
+    List<SegmentSplit> positions() {
+        List<SegmentSplit> positions = new ArrayList<>();
+        finished.values().forEach(segment -> positions.add(segment.split));
+        requested
+                .segments()
+                .forEach((name, low) -> positions.add(new SegmentSplit(name, low, 0, Long.MAX_VALUE, false)));
+        return positions;
+    }
+
+    /** Looks for segments without new events and updates the output, if that is due. */
+    void check(Collection<SegmentState> open, SplitOutputs<?> outputs) {
+        if (!isCheckDue) {
+            return;
+        }
+        isCheckDue = false;
+        CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
-                    isRenewalDue = true;
+                    isCheckDue = true;
                     wakeUp.run();
                 });
+        open.forEach(segment -> check(segment, Objects.requireNonNull(activities.get(segment.name())), outputs));
+        applyTo(outputs);
+    }
+
+    private void check(SegmentState segment, Activity activity, SplitOutputs<?> outputs) {
+        activity.isQuiet = activity.offset < 0 || activity.offset == segment.offset();
+        activity.offset = segment.offset();
+        CompletableFuture<Boolean> lookup = activity.isFullyRead;
+        if (!activity.isQuiet || !outputs.watermarkOf(segment.name()).isIdle()) {
+            activity.isFullyRead = null;
+        } else if (lookup == null
+                || (lookup.isDone() && !activity.isIdle() && System.nanoTime() - activity.lookupNanos > RETRY_NANOS)) {
+            activity.lookupNanos = System.nanoTime();
+            activity.isFullyRead = isFullyRead
+                    .apply(segment.toSplit())
+                    .onErrorReturnItem(false)
+                    .toCompletionStage()
+                    .toCompletableFuture();
+        }
+    }
+
+    /** Updates the output. After {@link #onFinished}, this must happen before Flink next combines the watermarks. */
+    void applyTo(SplitOutputs<?> outputs) {
+        LongStream.Builder limits = LongStream.builder();
+        if (isStarting || isEnding) {
+            limits.add(Long.MIN_VALUE);
+        }
+        if (requested.millis() != Long.MAX_VALUE) {
+            limits.add(requested.millis());
+        }
+        finished.values().forEach(segment -> limits.add(segment.millis));
+        activities.forEach((segment, activity) -> {
+            if (activity.isQuiet && !activity.isIdle()) {
+                limits.add(outputs.watermarkOf(segment).millis());
+            }
+        });
+        outputs.hold(limits.build().min());
     }
 }

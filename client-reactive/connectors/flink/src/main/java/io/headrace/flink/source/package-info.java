@@ -11,6 +11,10 @@
  * <p>A subtask reports finished segments to the enumerator, which then assigns their successors. Flink does not keep
  * the two sides consistent: a report may be lost between checkpoints, or the enumerator may retain it while the subtask
  * restarts from an older checkpoint. Every handover must therefore follow the ledger's rules.
+ *
+ * <p>A subtask's watermark cannot decrease, and Flink ignores that of an idle subtask until it has caught up. {@link io.headrace.flink.source.HandoverPlanner} tracks a
+ * watermark per segment, and sends each subtask a {@link io.headrace.flink.source.WatermarkHold} for the segments that await a reader.
+ * {@link io.headrace.flink.source.WatermarkHolds} applies it through {@link io.headrace.flink.source.SplitOutputs}.
  */
 @NullMarked
 package io.headrace.flink.source;

@@ -80,7 +80,7 @@ final class TableOptions {
             .durationType()
             .noDefaultValue()
             .withDescription(
-                    "Maximum time that a merged segment waits for the checkpoint that preserves per-key order.");
+                    "Maximum time that a successor segment waits for the checkpoint that preserves per-key order.");
     static final ConfigOption<Boolean> PER_SEGMENT_WATERMARKS = key("scan.per-segment-watermarks")
             .booleanType()
             .defaultValue(true)

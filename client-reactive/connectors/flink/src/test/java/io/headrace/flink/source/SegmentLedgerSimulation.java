@@ -339,7 +339,7 @@ final class SegmentLedgerSimulation {
     }
 
     private void assign(long now) {
-        ledger.assign(readers.size(), now, disabledRules.contains(Rule.WAIT_FOR_CHECKPOINT) ? 0 : Long.MAX_VALUE)
+        ledger.assign(readers.size(), now, disabledRules.contains(Rule.WAIT_FOR_CHECKPOINT) ? 0 : Long.MAX_VALUE, true)
                 .forEach((reader, splits) -> splits.forEach(split -> {
                     assignments
                             .lastEntry()

@@ -8,8 +8,10 @@ import io.headrace.flink.source.SegmentLedgerSimulation.Outcome;
 import io.headrace.flink.source.SegmentLedgerSimulation.Rule;
 import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.Seeds;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class SegmentLedgerTest {
     private static final int RUNS = 1500;
+    private static final long WAIT = 60_000;
 
     @ParameterizedTest
     @EnumSource
@@ -53,17 +56,44 @@ final class SegmentLedgerTest {
     }
 
     @Test
+    @Seeded
+    void keepsEventTimeAndOrderAcrossHandovers() {
+        Seeds.run(100, 300, seed -> new HandoverSimulation(seed).run());
+    }
+
+    @Test
+    void treatsSuccessorOfIdleSegmentAsIdleUntilItAdvances() {
+        SegmentLedger ledger = reading(1, 2);
+        report(ledger, 0, 10, true);
+        finish(ledger, 0, List.of(1), List.of(0));
+        ledger.assign(2, 0, WAIT, true);
+        String successor = split(1).splitId();
+
+        ledger.handovers().updateWatermarks(0, Map.of(successor, new SegmentWatermark(10, false)));
+        ledger.finish(0, successor, 0);
+        ledger.setSuccessors(
+                successor,
+                List.of(
+                        new SegmentLedger.SuccessorSplit(split(2), List.of(successor)),
+                        new SegmentLedger.SuccessorSplit(split(3), List.of(successor))));
+
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
+    }
+
+    @Test
     void groupsAdjacentSegmentsAndBalancesLoad() {
         SegmentLedger ledger = new SegmentLedger();
         ledger.addInitialSegments(IntStream.range(0, 10)
                 .mapToObj(i -> new SegmentSplit("s/a/" + i + ".#epoch.0", i / 10.0, 0, Long.MAX_VALUE, false))
                 .toList());
         ledger.register(0, Set.of());
-        assertThat(ledger.assign(4, 0, 0).get(0)).extracting(SegmentSplit::low).containsExactly(0.0, 0.1, 0.2);
+        assertThat(ledger.assign(4, 0, 0, true).get(0))
+                .extracting(SegmentSplit::low)
+                .containsExactly(0.0, 0.1, 0.2);
         ledger.register(1, Set.of());
         ledger.register(2, Set.of());
         ledger.register(3, Set.of());
-        var rest = ledger.assign(4, 0, 0);
+        var rest = ledger.assign(4, 0, 0, true);
         assertThat(rest.keySet()).containsExactly(1, 2, 3);
         assertThat(rest.get(1)).extracting(SegmentSplit::low).containsExactly(0.3, 0.4, 0.5);
     }
@@ -72,27 +102,151 @@ final class SegmentLedgerTest {
         return new SegmentSplit("s/a/" + number + ".#epoch.0", number / 10.0, 0, Long.MAX_VALUE, false);
     }
 
-    @Test
-    void assignsMergedSegmentToReaderThatHoldsWatermark() {
+    /** Returns a ledger in which reader {@code i} reads segment {@code i}, if there is one. */
+    private static SegmentLedger reading(int segments, int readers) {
         SegmentLedger ledger = new SegmentLedger();
-        String first = split(0).splitId();
-        String last = split(1).splitId();
-        var merged = List.of(new SegmentLedger.SuccessorSplit(split(2), List.of(first, last)));
-        ledger.addInitialSegments(List.of(split(0), split(1)));
-        ledger.register(0, Set.of());
-        ledger.register(1, Set.of());
-        ledger.assign(2, 0, 0);
+        ledger.addInitialSegments(
+                IntStream.range(0, segments).mapToObj(i -> split(i)).toList());
+        IntStream.range(0, readers).forEach(reader -> ledger.register(reader, Set.of()));
+        ledger.assign(readers, 0, WAIT, true);
+        return ledger;
+    }
 
-        ledger.finish(0, first, 1);
-        assertThat(ledger.tryReleaseWatermark(first)).isFalse();
-        ledger.setSuccessors(first, merged);
-        assertThat(ledger.tryReleaseWatermark(first)).isTrue();
-        ledger.finish(1, last, 1);
-        ledger.setSuccessors(last, merged);
-        assertThat(ledger.tryReleaseWatermark(last)).isFalse();
+    private static void report(SegmentLedger ledger, int reader, long millis, boolean isIdle) {
+        ledger.handovers()
+                .updateWatermarks(reader, Map.of(split(reader).splitId(), new SegmentWatermark(millis, isIdle)));
+    }
 
-        assertThat(ledger.assign(2, 0, 0)).isEqualTo(Map.of(1, List.of(split(2))));
-        assertThat(ledger.tryReleaseWatermark(last)).isTrue();
+    private static void finish(SegmentLedger ledger, int reader, List<Integer> successors, List<Integer> predecessors) {
+        List<String> names = predecessors.stream().map(i -> split(i).splitId()).toList();
+        ledger.finish(reader, split(reader).splitId(), 1);
+        ledger.setSuccessors(
+                split(reader).splitId(),
+                successors.stream()
+                        .map(i -> new SegmentLedger.SuccessorSplit(split(i), names))
+                        .toList());
+    }
+
+    private static Map<Integer, Long> holds(SegmentLedger ledger) {
+        Map<Integer, Long> millis = new HashMap<>();
+        ledger.handovers()
+                .holds(false)
+                .forEach((reader, hold) -> millis.put(reader, hold.segments().isEmpty() ? null : hold.millis()));
+        millis.values().removeIf(Objects::isNull);
+        return millis;
+    }
+
+    private static void checkpoint(SegmentLedger ledger, long id) {
+        ledger.checkpoint(id);
+        ledger.complete(id);
+    }
+
+    @Test
+    void advancesHoldWithUnfinishedPredecessorUnlessIdle() {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 0, 10, false);
+        finish(ledger, 0, List.of(2), List.of(0, 1));
+        report(ledger, 1, 20, false);
+        ledger.assign(2, 0, WAIT, true);
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L));
+        assertThat(ledger.handovers().followedStreams(false)).containsExactly("s/a");
+
+        report(ledger, 1, 30, true);
+        finish(ledger, 1, List.of(2), List.of(0, 1));
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEmpty();
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L, 1, 20L));
+        checkpoint(ledger, 1);
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2))));
+        assertThat(holds(ledger)).isEmpty();
+    }
+
+    @Test
+    void advancesHoldWithSealedSegmentsIfPredecessorIsUndiscovered() {
+        SegmentLedger ledger = reading(3, 3);
+        report(ledger, 0, 10, false);
+        report(ledger, 1, 20, true);
+        report(ledger, 2, 15, false);
+        ledger.finish(0, split(0).splitId(), 1);
+        ledger.setSuccessors(
+                split(0).splitId(),
+                List.of(new SegmentLedger.SuccessorSplit(
+                        new SegmentSplit("s/a/4.#epoch.2", 0, 0, Long.MAX_VALUE, false),
+                        List.of(split(0).splitId(), "s/a/3.#epoch.1"))));
+        ledger.setCurrentSegments(Map.of("s/a", Set.of("s/a/4.#epoch.2", split(2).splitId())));
+
+        ledger.assign(3, 0, WAIT, true);
+
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L));
+    }
+
+    @Test
+    void followsSlowestSegmentUntilCheckpointCoversLastEvents() {
+        SegmentLedger ledger = reading(3, 3);
+        finish(ledger, 0, List.of(), List.of());
+        report(ledger, 1, 20, false);
+        report(ledger, 2, 10, true);
+
+        assertThat(ledger.handovers().holds(true).get(0)).isEqualTo(new WatermarkHold(Map.of(), 20, Set.of()));
+        assertThat(ledger.handovers().followedStreams(true)).containsExactly("s/a");
+        checkpoint(ledger, 1);
+        assertThat(ledger.handovers().holds(true).values()).containsOnly(WatermarkHold.NONE);
+        assertThat(ledger.handovers().followedStreams(true)).isEmpty();
+    }
+
+    @Test
+    void movesSuccessorAfterCheckpointThatFollowsReservation() {
+        SegmentLedger ledger = reading(1, 2);
+        report(ledger, 0, 10, false);
+        finish(ledger, 0, List.of(1, 2), List.of(0));
+        ledger.checkpoint(1);
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(1))));
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 10L, 1, 10L));
+
+        ledger.complete(1);
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEmpty();
+        assertThat(ledger.awaitingCheckpoint()).containsExactly(split(2).splitId());
+        checkpoint(ledger, 2);
+        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(1, List.of(split(2))));
+    }
+
+    @Test
+    void keepsSuccessorIfCheckpointIsOverdueOrReaderRunsOut() {
+        for (boolean isOverdue : List.of(true, false)) {
+            SegmentLedger ledger = reading(1, 2);
+            finish(ledger, 0, List.of(1, 2), List.of(0));
+            ledger.assign(2, 0, WAIT, true);
+            if (!isOverdue) {
+                ledger.finish(0, split(1).splitId(), 1);
+            }
+            assertThat(ledger.assign(2, isOverdue ? WAIT : 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2))));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, false, true", "10, true, true", "10, false, false"})
+    void keepsSuccessorsIfHandoverCouldMakeEventsLate(long spareMillis, boolean isIdle, boolean mayMove) {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 1, spareMillis, false);
+        finish(ledger, 1, List.of(), List.of());
+        report(ledger, 0, 10, isIdle);
+        finish(ledger, 0, List.of(2, 3), List.of(0));
+
+        assertThat(ledger.assign(2, 0, WAIT, mayMove)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
+    }
+
+    @Test
+    void forgetsWatermarksWhenReaderIsReset() {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 0, 10, false);
+        finish(ledger, 0, List.of(2), List.of(0, 1));
+        report(ledger, 1, 20, false);
+        ledger.assign(2, 0, WAIT, true);
+
+        ledger.reset(1, List.of(split(1)));
+        ledger.register(1, List.of());
+        ledger.assign(2, 0, WAIT, true);
+
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, Long.MIN_VALUE));
     }
 
     @Test
@@ -102,12 +256,12 @@ final class SegmentLedgerTest {
         ledger.restore(List.of(), 1);
         ledger.register(0, List.of(split(0).finishedAt(1), split(1)));
 
-        ledger.assign(1, 0, 0);
+        ledger.assign(1, 0, 0, true);
         assertThat(ledger.isInitialAssignmentComplete()).isFalse();
         ledger.setSuccessors(finished, List.of(new SegmentLedger.SuccessorSplit(split(2), List.of(finished))));
         assertThat(ledger.isInitialAssignmentComplete()).isFalse();
 
-        ledger.assign(1, 0, 0);
+        ledger.assign(1, 0, 0, true);
         assertThat(ledger.isInitialAssignmentComplete()).isTrue();
     }
 
@@ -126,6 +280,6 @@ final class SegmentLedgerTest {
         ledger.replaceExpired(Set.of(finished, split(1).splitId(), undiscovered), List.of(split(3), split(4)));
 
         assertThat(ledger.awaitingSuccessors()).isEmpty();
-        assertThat(ledger.assign(1, 0, 0)).isEqualTo(Map.of(0, List.of(split(3), split(4))));
+        assertThat(ledger.assign(1, 0, 0, true)).isEqualTo(Map.of(0, List.of(split(3), split(4))));
     }
 }

@@ -1,0 +1,284 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink.source;
+
+import static io.headrace.flink.source.LedgerEntry.NO_CHECKPOINT;
+import static io.headrace.flink.source.LedgerEntry.NO_READER;
+import static io.headrace.flink.source.SegmentLedger.ANY_READER;
+
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.flink.source.LedgerEntry.Phase;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the events of successors from becoming late. A reader's watermark cannot decrease, and Flink ignores that of an idle
+ * reader until it has caught up.
+ *
+ * <ol>
+ *   <li>A reader that has finished a segment holds back its watermark until the successors are assigned. A successor's
+ *       events are newer than those of all its predecessors, so the hold follows the most advanced one that is not idle. A
+ *       hold that stood still would deadlock with watermark alignment, which would pause an unfinished predecessor.
+ *   <li>A successor is reserved for a reader whose watermark is not ahead of it: one that finished an active predecessor,
+ *       or one without segments. That reader joins the hold, which also makes it active. Flink counts it only once this
+ *       has reached the next operator, so the handover ends with a checkpoint, usually the one that preserves key order. Without one, the
+ *       successor stays with the reader of the most advanced predecessor.
+ *   <li>A reader without segments becomes idle only once a checkpoint covers its last one, because a chained operator may buffer
+ *       events until the next watermark or barrier, as SQL's window aggregation does. Until then it follows the slowest segment.
+ * </ol>
+ *
+ * <p>Not thread-safe.
+ */
+final class HandoverPlanner {
+
+    private final SegmentLedger ledger;
+    private final Map<String, LedgerEntry> entries;
+
+    /** An upper bound on the watermark of each reader, valid while it has no segments. */
+    private final Map<Integer, Long> readerWatermarks = new HashMap<>();
+
+    private long completedCheckpoint = -1;
+
+    HandoverPlanner(SegmentLedger ledger, Map<String, LedgerEntry> entries) {
+        this.ledger = ledger;
+        this.entries = entries;
+    }
+
+    /** Records the watermarks of a reader's segments. The final ones must precede {@link SegmentLedger#finish}. */
+    void updateWatermarks(int reader, Map<String, SegmentWatermark> watermarks) {
+        watermarks.forEach((segment, reported) -> {
+            LedgerEntry entry = entries.get(segment);
+            if (entry != null && entry.phase == Phase.ASSIGNED && entry.reader == reader) {
+                entry.isIdle = reported.isIdle() || (entry.isIdle && reported.millis() <= entry.watermark);
+                entry.watermark = Math.max(entry.watermark, reported.millis());
+            }
+            readerWatermarks.merge(reader, reported.millis(), Math::max);
+        });
+    }
+
+    void onReaderReset(int reader) {
+        for (LedgerEntry entry : entries.values()) {
+            if (entry.finisher == reader) {
+                entry.holdsWatermark = false;
+            }
+            // Events will be read again, and the holds of the other readers may no longer suffice for a handover.
+            entry.watermark = Long.MIN_VALUE;
+            entry.isIdle = false;
+            entry.target = NO_READER;
+            entry.targetCheckpoint = NO_CHECKPOINT;
+        }
+        readerWatermarks.remove(reader);
+    }
+
+    void onCheckpointStarted(long checkpointId) {
+        for (LedgerEntry entry : entries.values()) {
+            if (entry.target != NO_READER) {
+                entry.targetCheckpoint = Math.min(entry.targetCheckpoint, checkpointId);
+            }
+        }
+    }
+
+    void onCheckpointCompleted(long checkpointId) {
+        completedCheckpoint = Math.max(completedCheckpoint, checkpointId);
+    }
+
+    /** Returns the predecessors whose finishers hold back their watermarks for a segment. */
+    private Stream<LedgerEntry> holdersOf(LedgerEntry entry) {
+        return entry.predecessors.stream()
+                .map(entries::get)
+                .filter(predecessor -> predecessor != null && predecessor.holdsWatermark);
+    }
+
+    /** Returns the most advanced of {@link #holdersOf}, preferring those that were not idle, or null if there are none. */
+    @Nullable
+    LedgerEntry leaderOf(LedgerEntry entry) {
+        return holdersOf(entry)
+                .max(Comparator.comparing((LedgerEntry predecessor) -> !predecessor.isIdle)
+                        .thenComparingLong(predecessor -> predecessor.watermark)
+                        // Prefers the reader that needs no checkpoint.
+                        .thenComparing(predecessor -> predecessor.reader != NO_READER))
+                .orElse(null);
+    }
+
+    /** Applies rule 1 to the unassigned segments. */
+    void advanceWatermarks() {
+        Map<String, Long> slowest = new HashMap<>();
+        for (LedgerEntry entry : entries.values()) {
+            if (entry.phase != Phase.UNASSIGNED) {
+                continue;
+            }
+            for (String name : entry.predecessors) {
+                LedgerEntry predecessor = entries.get(name);
+                if (predecessor == null) {
+                    entry.watermark = Math.max(entry.watermark, slowest.computeIfAbsent(name, this::slowestBefore));
+                } else if (!predecessor.isIdle) {
+                    entry.watermark = Math.max(entry.watermark, predecessor.watermark);
+                }
+            }
+            LedgerEntry leader = ledger.isReady(entry) ? leaderOf(entry) : null;
+            if (leader != null) {
+                entry.watermark = Math.max(entry.watermark, leader.watermark);
+                entry.isIdle = leader.isIdle;
+            }
+        }
+    }
+
+    /** Returns the lowest watermark of the sealed segments that an undiscovered segment may follow. */
+    private long slowestBefore(String segment) {
+        String stream = SegmentNames.stream(segment);
+        int epoch = SegmentName.epochOf(SegmentNames.id(segment));
+        return lowestWatermark(entry -> !entry.isCurrent
+                && SegmentNames.stream(entry.split.splitId()).equals(stream)
+                && SegmentName.epochOf(SegmentNames.id(entry.split.splitId())) < epoch);
+    }
+
+    /** Returns the lowest watermark of the selected segments that make up the job's position. */
+    private long lowestWatermark(Predicate<LedgerEntry> selection) {
+        return entries.values().stream()
+                .filter(entry -> entry.phase == Phase.UNASSIGNED ? ledger.isReady(entry) : !entry.isResolved())
+                .filter(selection)
+                .mapToLong(entry -> entry.watermark)
+                .min()
+                .orElse(Long.MIN_VALUE);
+    }
+
+    /**
+     * Reserves segments for the least loaded readers that rule 2 allows.
+     *
+     * @param run the load up to which adjacent segments go to the same reader
+     */
+    void reserve(List<LedgerEntry> ready, Map<Integer, Integer> assignedLoads, int run) {
+        List<LedgerEntry> unreserved =
+                ready.stream().filter(entry -> entry.target == NO_READER).toList();
+        if (unreserved.isEmpty()) {
+            return;
+        }
+        Map<Integer, Integer> loads = new HashMap<>(assignedLoads);
+        ready.forEach(entry -> loads.computeIfPresent(entry.target, (reader, load) -> load + 1));
+        Set<Integer> spare = new TreeSet<>(ledger.readers());
+        spare.removeIf(reader -> assignedLoads.getOrDefault(reader, 0) > 0);
+        entries.values().stream()
+                .filter(entry -> entry.holdsWatermark
+                        && (entry.successors == null
+                                || entry.successors.stream().anyMatch(ledger::isUnassigned)))
+                .forEach(entry -> spare.remove(entry.finisher));
+        int last = NO_READER;
+        for (LedgerEntry entry : unreserved) {
+            LedgerEntry leader = leaderOf(entry);
+            // Flink may not count the hold of an idle reader, so the events could become late during a handover.
+            if (leader == null || leader.isIdle) {
+                continue;
+            }
+            // Of equally loaded readers, the first needs no checkpoint.
+            List<Integer> candidates = new ArrayList<>();
+            int eligible = ledger.eligibleReader(entry);
+            holdersOf(entry)
+                    .filter(predecessor -> !predecessor.isIdle)
+                    .sorted(Comparator.comparing((LedgerEntry predecessor) -> predecessor.finisher != eligible)
+                            .thenComparing(predecessor -> predecessor != leader))
+                    .forEach(predecessor -> candidates.add(predecessor.finisher));
+            spare.stream()
+                    .filter(reader -> readerWatermarks.getOrDefault(reader, Long.MIN_VALUE) <= entry.watermark)
+                    .forEach(candidates::add);
+            if (!candidates.contains(last) || loads.getOrDefault(last, 0) >= run) {
+                last = Collections.min(candidates, Comparator.comparing(reader -> loads.getOrDefault(reader, 0)));
+            }
+            entry.target = last;
+            entry.targetCheckpoint = NO_CHECKPOINT;
+            loads.merge(last, 1, Integer::sum);
+            readerWatermarks.merge(last, entry.watermark, Math::max);
+        }
+    }
+
+    /**
+     * Returns the reader that can take a held segment now, or {@link LedgerEntry#NO_READER}.
+     *
+     * @param leader the finisher of the {@linkplain #leaderOf leading predecessor}
+     * @param eligible the result of {@link SegmentLedger#eligibleReader}
+     */
+    int handOver(LedgerEntry entry, int leader, int eligible, Map<Integer, Integer> loads, boolean isOverdue) {
+        int target = entry.target == NO_READER ? leader : entry.target;
+        boolean isCounted = entry.targetCheckpoint <= completedCheckpoint
+                || target == leader
+                || holdersOf(entry).anyMatch(predecessor -> predecessor.finisher == target);
+        if (isCounted && (eligible == ANY_READER || eligible == target)) {
+            return target;
+        }
+        // A reader that has run out of segments takes a reserved one back. Otherwise a backfill would wait for a
+        // checkpoint
+        // at every split.
+        return isOverdue || (eligible == leader && loads.getOrDefault(leader, 0) == 0) ? leader : NO_READER;
+    }
+
+    boolean isWatermarkHeldFor(LedgerEntry entry) {
+        return holdersOf(entry).findAny().isPresent();
+    }
+
+    /**
+     * Returns the hold of every reader. The readers must receive changes before the next checkpoint.
+     *
+     * @param willFlush whether the job takes checkpoints or ends; otherwise rule 3 would keep a reader active indefinitely
+     */
+    Map<Integer, WatermarkHold> holds(boolean willFlush) {
+        Map<Integer, Map<String, Double>> segments = new HashMap<>();
+        Map<Integer, Long> limits = new HashMap<>();
+        entries.forEach((name, entry) -> {
+            if (entry.phase == Phase.UNASSIGNED) {
+                Stream.concat(Stream.of(entry.target), holdersOf(entry).map(predecessor -> predecessor.finisher))
+                        .forEach(reader -> {
+                            segments.computeIfAbsent(reader, absent -> new HashMap<>())
+                                    .put(name, entry.split.low());
+                            limits.merge(reader, entry.watermark, Math::min);
+                        });
+            }
+        });
+        Set<Integer> unflushed = willFlush ? unflushedReaders() : Set.of();
+        if (!unflushed.isEmpty()) {
+            long slowest = lowestWatermark(entry -> !entry.isIdle);
+            unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));
+        }
+        Map<Integer, WatermarkHold> holds = new TreeMap<>();
+        for (int reader : ledger.readers()) {
+            Long limit = limits.get(reader);
+            if (limit == null) {
+                holds.put(reader, WatermarkHold.NONE);
+            } else {
+                holds.put(reader, new WatermarkHold(segments.getOrDefault(reader, Map.of()), limit, Set.of()));
+                readerWatermarks.merge(reader, limit, Math::max);
+            }
+        }
+        return holds;
+    }
+
+    /** Returns the readers to which rule 3 applies. */
+    private Set<Integer> unflushedReaders() {
+        Set<Integer> unflushed = new HashSet<>();
+        Set<Integer> busy = new HashSet<>();
+        entries.values().forEach(entry -> (entry.phase == Phase.FINISHED ? unflushed : busy).add(entry.reader));
+        unflushed.removeAll(busy);
+        unflushed.retainAll(ledger.readers());
+        return unflushed;
+    }
+
+    /** Returns the streams whose segments a hold follows, and for which {@link #updateWatermarks} is therefore needed. */
+    Set<String> followedStreams(boolean willFlush) {
+        boolean followsAll = willFlush && !unflushedReaders().isEmpty();
+        return entries.values().stream()
+                .filter(entry -> entry.phase == Phase.UNASSIGNED
+                        ? !ledger.isReady(entry) && isWatermarkHeldFor(entry)
+                        : followsAll && entry.phase == Phase.ASSIGNED)
+                .map(entry -> SegmentNames.stream(entry.split.splitId()))
+                .collect(Collectors.toSet());
+    }
+}

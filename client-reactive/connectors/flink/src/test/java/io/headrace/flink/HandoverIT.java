@@ -1,0 +1,427 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink;
+
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.headrace.client.KeyRange;
+import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
+import io.headrace.codecs.name.RoutingKeyHash;
+import io.headrace.codecs.name.SegmentName;
+import io.headrace.connector.ConnectorLogCapture;
+import io.headrace.connector.ScalingHistory;
+import io.headrace.testkit.runner.TestTier;
+import io.reactivex.rxjava3.core.Flowable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntToDoubleFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.flink.api.common.eventtime.WatermarkStrategy;
+import org.apache.flink.api.common.functions.RichMapFunction;
+import org.apache.flink.configuration.CheckpointingOptions;
+import org.apache.flink.configuration.Configuration;
+import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.runtime.minicluster.MiniCluster;
+import org.apache.flink.streaming.api.datastream.DataStream;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.ProcessFunction;
+import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.test.junit5.InjectMiniCluster;
+import org.apache.flink.util.Collector;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that the handover of segments between subtasks preserves key order and event time. An event is {@code key/time}. */
+final class HandoverIT extends FlinkSourceTestBase {
+
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
+    private static final String FINISHED = "Finished reading split(s) [";
+
+    /** Records each event, and separately the late ones and the latest watermark. */
+    private static final class Probe extends ProcessFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+        private static final Map<String, Long> WATERMARKS = new ConcurrentHashMap<>();
+
+        private final String name;
+
+        Probe(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public void processElement(String event, Context context, Collector<String> out) {
+            long watermark = context.timerService().currentWatermark();
+            WATERMARKS.put(name, watermark);
+            if (context.timestamp() <= watermark) {
+                new JobOutputCollector(name + " late").map(event + " at " + watermark);
+            }
+            new JobOutputCollector(name).map(event);
+        }
+    }
+
+    /** Records {@code subtask/time} for each event. */
+    private static final class SubtaskRecorder extends RichMapFunction<String, String> {
+        private static final long serialVersionUID = 1L;
+
+        private final String name;
+
+        SubtaskRecorder(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public String map(String event) {
+            new JobOutputCollector(name + " subtasks")
+                    .map(getRuntimeContext().getTaskInfo().getIndexOfThisSubtask() + "/" + timeOf(event));
+            return event;
+        }
+    }
+
+    private static long timeOf(String event) {
+        return Long.parseLong(event.substring(event.indexOf('/') + 1).strip());
+    }
+
+    private static WatermarkStrategy<String> inOrder() {
+        return WatermarkStrategy.<String>forMonotonousTimestamps()
+                .withTimestampAssigner((event, none) -> timeOf(event));
+    }
+
+    private JobClient start(
+            HeadraceSourceBuilder<String> source,
+            WatermarkStrategy<String> strategy,
+            int subtasks,
+            Configuration settings)
+            throws Exception {
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
+        env.getConfig().setAutoWatermarkInterval(5);
+        env.setBufferTimeout(1).setParallelism(subtasks);
+        env.fromSource(source.build(), strategy, "source")
+                .uid("source")
+                .map(new SubtaskRecorder(scope))
+                .global()
+                .process(new Probe(scope))
+                .setParallelism(1)
+                .sinkTo(new DiscardingSink<>())
+                .setParallelism(1);
+        return start(env);
+    }
+
+    private void assertNoneLate() {
+        assertThat(JobOutputCollector.records(scope + " late")).isEmpty();
+    }
+
+    private Set<Character> subtasksSince(long time) {
+        return JobOutputCollector.records(scope + " subtasks").stream()
+                .filter(read -> timeOf(read) >= time)
+                .map(read -> read.charAt(0))
+                .collect(Collectors.toSet());
+    }
+
+    private long watermark() {
+        return Probe.WATERMARKS.getOrDefault(scope, Long.MIN_VALUE);
+    }
+
+    /** Returns the keys whose position is in a range. */
+    private static List<Integer> keysIn(double low, double high) {
+        return IntStream.range(0, KEYS)
+                .filter(key -> RoutingKeyHash.position(Integer.toString(key)) >= low
+                        && RoutingKeyHash.position(Integer.toString(key)) < high)
+                .boxed()
+                .toList();
+    }
+
+    /** Writes an event with the next time to each key, and waits for those of the awaited keys. */
+    private void step(StreamName stream, List<Integer> keys, List<Integer> awaited) {
+        int time = written++;
+        client.writer(stream, Serializers.utf8())
+                .writeAll(Flowable.fromIterable(keys).map(key -> key + "/" + time), event -> event.split("/", -1)[0])
+                .blockingAwait();
+        awaitTime(time, awaited);
+    }
+
+    private void awaitTime(int time, List<Integer> keys) {
+        eventually(() -> Set.copyOf(JobOutputCollector.records(scope))
+                .containsAll(keys.stream().map(key -> key + "/" + time).toList()));
+    }
+
+    /** Replaces segments with others of equal width. */
+    private static void replace(StreamName stream, List<StreamSegment> segments, int parts) {
+        double low = segments.get(0).low();
+        double high = segments.get(segments.size() - 1).high();
+        IntToDoubleFunction bound = i -> i == parts ? high : low + (high - low) * i / parts;
+        admin.scale(
+                        stream,
+                        segments.stream().map(StreamSegment::id).collect(Collectors.toSet()),
+                        IntStream.range(0, parts)
+                                .mapToObj(i -> new KeyRange(bound.applyAsDouble(i), bound.applyAsDouble(i + 1)))
+                                .toList())
+                .blockingAwait();
+    }
+
+    private static void awaitFinished(ConnectorLogCapture log, StreamName stream, List<StreamSegment> segments) {
+        segments.forEach(segment -> eventually(() -> log.text()
+                .contains(FINISHED
+                        + SegmentName.of(stream.scope(), stream.name(), segment.id())
+                                .qualified())));
+    }
+
+    private StreamName createWithoutHistory(int segments) {
+        StreamName stream = createStream("a", segments);
+        admin.tail(stream).flatMapCompletable(admin::truncate).blockingAwait();
+        return stream;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void emitsNoLateEventsAfterMergeWithIdleSegment(int idle, @InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName stream = createWithoutHistory(3);
+        List<StreamSegment> merged = admin.currentSegments(stream).blockingGet().subList(0, 2);
+        List<Integer> others = keysIn(merged.get(1).high(), 1);
+        List<Integer> active = new ArrayList<>(keysIn(0, 1));
+        active.removeAll(keysIn(merged.get(idle).low(), merged.get(idle).high()));
+        Configuration settings = settings("");
+        settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000));
+        settings.set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, Duration.ofDays(1));
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            JobClient job = start(
+                    source(stream).handOverWait(Duration.ofDays(1)), inOrder().withIdleness(IDLE_TIMEOUT), 3, settings);
+            step(stream, keysIn(0, 1), keysIn(0, 1));
+            // The minimum pause applies only after the first checkpoint.
+            cluster.triggerCheckpoint(job.getJobID()).join();
+            eventually(() -> {
+                step(stream, active, active);
+                return watermark() > 0;
+            });
+
+            replace(stream, merged, 1);
+            awaitFinished(log, stream, merged);
+            eventually(() -> metrics.sum(job, "unassignedSplits") == 1);
+            for (int i = 0; i < 10; i++) {
+                step(stream, active, others);
+            }
+            eventually(() -> {
+                cluster.triggerCheckpoint(job.getJobID()).join();
+                return metrics.sum(job, "unassignedSplits") == 0;
+            });
+        }
+        awaitTime(written - 1, active);
+        assertNoneLate();
+    }
+
+    @Test
+    void usesAllSubtasksAfterSplit() throws Exception {
+        StreamName stream = createStream("a", 1);
+        start(source(stream), inOrder(), 4, settings(""));
+        // The second round starts with subtasks that are idle at an old watermark.
+        for (int round = 0; round < 2; round++) {
+            write(stream, 5);
+            awaitAll();
+            scale(stream, 8);
+            int start = written;
+            write(stream, 20);
+            awaitAll();
+
+            assertThat(subtasksSince(start)).hasSize(4);
+            scale(stream, 1);
+        }
+        assertNoneLate();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"takes no aligned checkpoints", "assigns watermarks after a source"})
+    void keepsSuccessorsWithSubtaskIfJob(String reason) throws Exception {
+        StreamName stream = createStream("a", 1);
+        boolean isUnaligned = reason.contains("checkpoints");
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(
+                settings("").set(CheckpointingOptions.ENABLE_UNALIGNED, isUnaligned));
+        env.setParallelism(2);
+        DataStream<String> events = env.fromSource(source(stream).build(), WatermarkStrategy.noWatermarks(), "source")
+                .map(new SubtaskRecorder(scope));
+        (isUnaligned ? events : events.assignTimestampsAndWatermarks(inOrder()).name("renamed"))
+                .map(new JobOutputCollector(scope))
+                .sinkTo(new DiscardingSink<>());
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            start(env);
+            write(stream, 1);
+            awaitAll();
+            scale(stream, 4);
+            write(stream, 5);
+            awaitAll();
+            assertThat(log.text()).contains("stay with its subtask, because the job " + reason);
+        }
+        assertThat(subtasksSince(0)).hasSize(1);
+    }
+
+    @Test
+    void finishesBoundedJobWithAlignmentAfterMerge() throws Exception {
+        StreamName stream = createWithoutHistory(2);
+        write(stream, 2);
+        scale(stream, 1);
+        int events = 30;
+        // Each event is a batch of its own, so that alignment can pause the segment.
+        client.writer(stream, Serializers.utf8())
+                .writeAll(Flowable.range(2, events).map(time -> "0/" + time + " ".repeat(300_000)), event -> "0")
+                .blockingAwait();
+        WatermarkStrategy<String> slowly = inOrder().withTimestampAssigner((event, none) -> {
+            // Lets Flink report and align the watermarks between events.
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+            return timeOf(event);
+        });
+
+        start(
+                        source(stream).boundedBy(StoppingPosition.latest()),
+                        slowly.withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(5)),
+                        2,
+                        settings(""))
+                .getJobExecutionResult()
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
+
+        assertThat(JobOutputCollector.records(scope)).hasSize(2 * KEYS + events);
+        assertNoneLate();
+    }
+
+    @Test
+    void keepsSegmentWithBacklogActiveDuringOutage() throws Exception {
+        StreamName ahead = createStream("ahead", 1);
+        StreamName behind = createStream("behind", 1);
+        write(ahead, "ahead/1000000");
+        int events = 100;
+        // More than the subtask reads ahead.
+        client.writer(behind, Serializers.utf8())
+                .writeAll(Flowable.range(0, events).map(time -> "0/" + time + " ".repeat(500_000)), event -> "0")
+                .blockingAwait();
+        String name = scope;
+        WatermarkStrategy<String> blocking = inOrder().withTimestampAssigner((event, none) -> {
+            if (timeOf(event) == 1) {
+                eventually(() -> !JobOutputCollector.records(name + " killed").isEmpty());
+            }
+            return timeOf(event);
+        });
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            start(
+                    source(ahead).streams(ahead.toString(), behind.toString()),
+                    blocking.withIdleness(IDLE_TIMEOUT),
+                    2,
+                    settings(""));
+            eventually(() -> JobOutputCollector.records(scope + " subtasks").size() == 2);
+            server.kill();
+            try {
+                new JobOutputCollector(scope + " killed").map("");
+                eventually(() -> log.text().contains(behind + "/0.#epoch.0] Marking split idle"));
+                assertThat(JobOutputCollector.records(scope)).hasSizeLessThan(events);
+            } finally {
+                server.restart();
+            }
+        }
+        eventually(() -> JobOutputCollector.records(scope).size() == 1 + events);
+        assertNoneLate();
+    }
+
+    /** Each pair of the four options occurs in all combinations. The soak tier runs every combination. */
+    static Stream<Arguments> configurations() {
+        IntStream options = TestTier.current() == TestTier.SOAK
+                ? IntStream.range(0, 16)
+                : IntStream.of(0b0000, 0b0111, 0b1011, 0b1101, 0b1110);
+        return options.boxed()
+                .flatMap(bits -> ScalingHistory.seeds()
+                        .mapToObj(seed -> Arguments.of(
+                                seed * 16 + bits, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0)));
+    }
+
+    @ParameterizedTest(name = "seed {0}, idleness {1}, alignment {2}, bounded {3}, unaligned {4}")
+    @MethodSource("configurations")
+    @Tag("scaled")
+    void emitsNoLateEventsOverRandomScaling(
+            long seed, boolean hasIdleness, boolean hasAlignment, boolean isBounded, boolean isUnaligned)
+            throws Exception {
+        Random random = new Random(seed);
+        StreamName stream = createWithoutHistory(1 + random.nextInt(3));
+        WatermarkStrategy<String> strategy = hasIdleness ? inOrder().withIdleness(IDLE_TIMEOUT) : inOrder();
+        if (hasAlignment) {
+            strategy = strategy.withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(10));
+        }
+        // Without idleness, every segment needs events.
+        double coldBelow = hasIdleness ? 0.3 : 0;
+        List<Integer> keys = keysIn(coldBelow, 1);
+        String savepoint = "";
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            for (int run = 0; run < (isBounded ? 1 : 2); run++) {
+                Configuration settings = settings(savepoint).set(CheckpointingOptions.ENABLE_UNALIGNED, isUnaligned);
+                JobClient job = isBounded ? null : start(source(stream), strategy, 4 - run, settings);
+                for (int round = 0; round < TestTier.size(4, 12) * (isBounded ? 2 : 1); round++) {
+                    step(stream, keys, isBounded ? List.of() : keys);
+                    List<StreamSegment> sealed = scaleRandomly(stream, random);
+                    List<Integer> unaffected = new ArrayList<>(keys);
+                    unaffected.removeAll(keysIn(
+                            sealed.get(0).low(), sealed.get(sealed.size() - 1).high()));
+                    if (!isBounded && hasIdleness) {
+                        // If a segment were idle before its subtask has seen the seal, Flink would allow late events.
+                        awaitFinished(log, stream, sealed);
+                    }
+                    for (int i = 0; i < 3; i++) {
+                        step(stream, keys, isBounded || hasAlignment ? List.of() : unaffected);
+                    }
+                }
+                if (job == null) {
+                    start(source(stream).boundedBy(StoppingPosition.latest()), strategy, 4, settings)
+                            .getJobExecutionResult()
+                            .get(HANG_SECONDS, TimeUnit.SECONDS);
+                } else {
+                    int last = written;
+                    eventually(() -> {
+                        step(stream, keys, keys);
+                        return watermark() >= last;
+                    });
+                    savepoint = stop(job);
+                    Probe.WATERMARKS.remove(scope);
+                }
+            }
+        }
+
+        assertNoneLate();
+        assertThat(JobOutputCollector.records(scope))
+                .hasSize(written * keys.size())
+                .doesNotHaveDuplicates();
+        if (!isUnaligned) {
+            assertThat(JobOutputCollector.findOrderViolation(JobOutputCollector.records(scope)))
+                    .isEmpty();
+        }
+    }
+
+    /** Replaces up to three adjacent segments with up to four, each of which contains a key, and returns the former. */
+    private static List<StreamSegment> scaleRandomly(StreamName stream, Random random) {
+        List<StreamSegment> current = admin.currentSegments(stream).blockingGet();
+        int count = 1 + random.nextInt(Math.min(3, current.size()));
+        int first = random.nextInt(current.size() - count + 1);
+        List<StreamSegment> sealed = current.subList(first, first + count);
+        double low = sealed.get(0).low();
+        double width = sealed.get(count - 1).high() - low;
+        replace(
+                stream,
+                sealed,
+                IntStream.iterate(1 + random.nextInt(4), parts -> parts - 1)
+                        .filter(parts -> parts == 1
+                                || IntStream.range(0, parts)
+                                        .noneMatch(i -> keysIn(low + width * i / parts, low + width * (i + 1) / parts)
+                                                .isEmpty()))
+                        .findFirst()
+                        .orElseThrow());
+        return sealed;
+    }
+}

@@ -1,0 +1,337 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.flink.runtime.event.WatermarkEvent;
+import org.apache.flink.streaming.api.watermark.Watermark;
+import org.apache.flink.streaming.runtime.io.PushingAsyncDataInput;
+import org.apache.flink.streaming.runtime.streamrecord.LatencyMarker;
+import org.apache.flink.streaming.runtime.streamrecord.RecordAttributes;
+import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
+import org.apache.flink.streaming.runtime.watermarkstatus.StatusWatermarkValve;
+import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
+import org.apache.flink.util.function.ThrowingRunnable;
+
+/**
+ * A randomized simulation of event time across handovers, with the real ledger and Flink's own merging of channels. Events are
+ * written in time order while the stream scales, and every message, event and watermark can be delayed. Some keys have no
+ * events, so their segments become idle.
+ */
+final class HandoverSimulation {
+
+    private static final int CELLS = 8;
+    private static final int WRITING_STEPS = 600;
+    private static final int MAX_STEPS = 200_000;
+    private static final long DRIFT = 3;
+
+    private record Event(int cell, long time) {}
+
+    /** A segment with the cells from {@code low} to before {@code high}. */
+    private static final class Segment {
+        final String name;
+        final int low;
+        final int high;
+        final List<Event> events = new ArrayList<>();
+        final List<Segment> predecessors = new ArrayList<>();
+        int offset;
+        long watermark = Long.MIN_VALUE;
+        boolean isIdle;
+
+        Segment(String name, int low, int high) {
+            this.name = name;
+            this.low = low;
+            this.high = high;
+        }
+
+        SegmentSplit split() {
+            return new SegmentSplit(name, (double) low / CELLS, 0, Long.MAX_VALUE, false);
+        }
+    }
+
+    /** A subtask. Its queues contain the actions that their messages cause. */
+    private final class Reader {
+        final int index;
+        final List<Segment> open = new ArrayList<>();
+        final Map<String, Long> finished = new HashMap<>();
+        final Deque<ThrowingRunnable<Exception>> inbox = new ArrayDeque<>();
+        final Deque<ThrowingRunnable<Exception>> outbox = new ArrayDeque<>();
+        final Deque<ThrowingRunnable<Exception>> channel = new ArrayDeque<>();
+        final Set<String> unresolved = new HashSet<>();
+        WatermarkHold sent = WatermarkHold.NONE;
+        WatermarkHold hold = WatermarkHold.NONE;
+        long watermark = Long.MIN_VALUE;
+        boolean isIdle;
+
+        Reader(int index) {
+            this.index = index;
+        }
+
+        void read() {
+            if (open.isEmpty()) {
+                return;
+            }
+            Segment segment = open.get(random.nextInt(open.size()));
+            if (isPaused(segment)) {
+                return;
+            } else if (segment.offset < segment.events.size()) {
+                Event event = segment.events.get(segment.offset++);
+                channel.add(() -> receive(event));
+                segment.watermark = event.time;
+            } else if (!current.contains(segment)) {
+                SegmentWatermark last = watermarkOf(segment);
+                open.remove(segment);
+                finished.put(segment.name, last.millis());
+                outbox.add(() -> {
+                    ledger.handovers().updateWatermarks(index, Map.of(segment.name, last));
+                    ledger.finish(index, segment.name, segment.offset);
+                    unresolved.add(segment.name);
+                });
+            } else if (hotCells.stream().noneMatch(cell -> segment.low <= cell && cell < segment.high)) {
+                segment.isIdle = true;
+            }
+            combine();
+        }
+
+        SegmentWatermark watermarkOf(Segment segment) {
+            return new SegmentWatermark(Math.max(segment.watermark, watermark), segment.isIdle);
+        }
+
+        void combine() {
+            OptionalLong lowest = Stream.of(
+                            open.stream().filter(segment -> !segment.isIdle).map(segment -> segment.watermark),
+                            finished.values().stream(),
+                            Stream.of(hold.millis()).filter(millis -> millis != Long.MAX_VALUE))
+                    .flatMapToLong(limits -> limits.mapToLong(Long::longValue))
+                    .min();
+            if (isIdle != lowest.isEmpty()) {
+                isIdle = lowest.isEmpty();
+                WatermarkStatus status = isIdle ? WatermarkStatus.IDLE : WatermarkStatus.ACTIVE;
+                channel.add(() -> valve.inputWatermarkStatus(status, index, downstream));
+            }
+            if (lowest.orElse(watermark) > watermark) {
+                watermark = lowest.getAsLong();
+                channel.add(() -> valve.inputWatermark(new Watermark(lowest.getAsLong()), index, downstream));
+            }
+        }
+    }
+
+    private final Random random;
+    private final boolean hasAlignment;
+    private final boolean mayMove;
+    private final List<Integer> hotCells;
+    private final SegmentLedger ledger = new SegmentLedger();
+    private final Map<String, Segment> segments = new LinkedHashMap<>();
+    private final List<Segment> current = new ArrayList<>();
+    private final List<Reader> readers = new ArrayList<>();
+    private final StatusWatermarkValve valve;
+    private final Downstream downstream = new Downstream();
+    private final long[] lastTimes = new long[CELLS];
+    private int epoch;
+    private long written;
+    private long received;
+    private long checkpoint;
+    private int pendingBarriers;
+
+    HandoverSimulation(long seed) {
+        random = new Random(seed);
+        hasAlignment = random.nextBoolean();
+        hotCells = random.ints(2 + random.nextInt(CELLS), 0, CELLS).boxed().toList();
+        mayMove = random.nextInt(4) > 0;
+        int parallelism = 2 + random.nextInt(4);
+        valve = new StatusWatermarkValve(parallelism);
+        create(0, 0, CELLS, List.of());
+        ledger.addInitialSegments(current.stream().map(Segment::split).toList());
+        for (int i = 0; i < parallelism; i++) {
+            readers.add(new Reader(i));
+            ledger.register(i, List.of());
+        }
+        coordinate();
+        // Ends the start, during which all subtasks are active.
+        readers.forEach(reader -> reader.inbox.add(reader::combine));
+    }
+
+    /** Fails if an event is late, out of order for its key, or never read. */
+    void run() throws Exception {
+        int writingInterval = 5 << random.nextInt(3);
+        int scalingInterval = 20 << random.nextInt(5);
+        // Unequal speeds let one subtask or channel fall far behind.
+        int[] delays =
+                random.ints(4L * readers.size(), 0, 4).map(power -> 1 << power).toArray();
+        for (int step = 0; step < WRITING_STEPS || received < written; step++) {
+            assertThat(step).as("steps until all events are read").isLessThan(MAX_STEPS);
+            if (step < WRITING_STEPS && step % writingInterval == 0) {
+                write();
+            }
+            if (step == WRITING_STEPS) {
+                // Otherwise alignment would wait for further events.
+                current.clear();
+            }
+            if (step < WRITING_STEPS && random.nextInt(scalingInterval) == 0) {
+                scale();
+            }
+            int action = random.nextInt(delays.length);
+            Reader reader = readers.get(action / 4);
+            if (random.nextInt(delays[action]) == 0) {
+                switch (action % 4) {
+                    case 0 -> reader.read();
+                    case 1 -> deliver(reader.inbox);
+                    case 2 -> deliver(reader.outbox);
+                    default -> deliver(reader.channel);
+                }
+            }
+            if (random.nextInt(10) == 0) {
+                coordinate();
+            }
+        }
+    }
+
+    private void deliver(Deque<ThrowingRunnable<Exception>> queue) throws Exception {
+        for (int count = 1 + random.nextInt(8); count > 0 && !queue.isEmpty(); count--) {
+            queue.remove().run();
+        }
+    }
+
+    private void write() {
+        Event event = new Event(hotCells.get(random.nextInt(hotCells.size())), ++written);
+        current.stream()
+                .filter(segment -> segment.low <= event.cell && event.cell < segment.high)
+                .forEach(segment -> segment.events.add(event));
+    }
+
+    private void scale() {
+        int first = random.nextInt(current.size());
+        List<Segment> range = current.subList(first, Math.min(current.size(), first + 1 + random.nextInt(3)));
+        List<Segment> sealed = List.copyOf(range);
+        range.clear();
+        epoch++;
+        create(first, sealed.get(0).low, sealed.get(sealed.size() - 1).high, sealed);
+    }
+
+    private void create(int position, int low, int high, List<Segment> sealed) {
+        List<Segment> created = new ArrayList<>();
+        for (int start = low; start < high; start = created.get(created.size() - 1).high) {
+            Segment segment = new Segment(
+                    "s/a/" + segments.size() + ".#epoch." + epoch, start, start + 1 + random.nextInt(high - start));
+            sealed.stream()
+                    .filter(before -> before.low < segment.high && segment.low < before.high)
+                    .forEach(segment.predecessors::add);
+            segments.put(segment.name, segment);
+            created.add(segment);
+        }
+        current.addAll(position, created);
+    }
+
+    /** Like Flink, ignores subtasks that are idle or have no watermark yet. */
+    private boolean isPaused(Segment segment) {
+        return hasAlignment
+                && readers.stream()
+                        .anyMatch(reader -> !reader.isIdle
+                                && reader.watermark != Long.MIN_VALUE
+                                && segment.watermark > reader.watermark + DRIFT);
+    }
+
+    private void receive(Event event) {
+        assertThat(event.time).as("time of an event").isGreaterThan(downstream.watermark);
+        assertThat(event.time).as("time of an event of cell %d", event.cell).isGreaterThan(lastTimes[event.cell]);
+        lastTimes[event.cell] = event.time;
+        received++;
+    }
+
+    /** Does the work of the enumerator. */
+    private void coordinate() {
+        for (String name : ledger.awaitingSuccessors()) {
+            ledger.setSuccessors(
+                    name,
+                    segments.values().stream()
+                            .filter(segment -> segment.predecessors.contains(segments.get(name)))
+                            .map(segment -> new SegmentLedger.SuccessorSplit(
+                                    segment.split(),
+                                    segment.predecessors.stream()
+                                            .map(before -> before.name)
+                                            .toList()))
+                            .toList());
+            ledger.setCurrentSegments(
+                    Map.of("s/a", current.stream().map(segment -> segment.name).collect(Collectors.toSet())));
+        }
+        ledger.assign(readers.size(), 0, Long.MAX_VALUE, mayMove).forEach((index, splits) -> {
+            Reader reader = readers.get(index);
+            reader.inbox.add(() -> splits.forEach(split -> reader.open.add(segments.get(split.splitId()))));
+        });
+        ledger.handovers().holds(true).forEach((index, hold) -> sendHold(readers.get(index), hold));
+        if (!ledger.handovers().followedStreams(true).isEmpty()) {
+            readers.stream()
+                    .filter(reader -> reader.inbox.isEmpty() && reader.outbox.isEmpty())
+                    .forEach(this::requestWatermarks);
+        }
+        if (pendingBarriers == 0 && !ledger.awaitingCheckpoint().isEmpty()) {
+            ledger.checkpoint(++checkpoint);
+            pendingBarriers = readers.size();
+            readers.forEach(reader -> reader.inbox.add(() -> reader.channel.add(() -> {
+                if (--pendingBarriers == 0) {
+                    ledger.complete(checkpoint);
+                }
+            })));
+        }
+    }
+
+    private void sendHold(Reader reader, WatermarkHold hold) {
+        Set<String> resolved =
+                reader.unresolved.stream().filter(ledger::knowsSuccessorsOf).collect(Collectors.toSet());
+        if (!hold.equals(reader.sent) || !resolved.isEmpty()) {
+            reader.sent = hold;
+            reader.unresolved.removeAll(resolved);
+            reader.inbox.add(() -> {
+                reader.hold = hold;
+                reader.finished.keySet().removeAll(resolved);
+                reader.combine();
+            });
+        }
+    }
+
+    private void requestWatermarks(Reader reader) {
+        reader.inbox.add(() -> {
+            Map<String, SegmentWatermark> report =
+                    reader.open.stream().collect(Collectors.toMap(segment -> segment.name, reader::watermarkOf));
+            reader.outbox.add(() -> ledger.handovers().updateWatermarks(reader.index, report));
+        });
+    }
+
+    /** Keeps the merged watermark. */
+    private static final class Downstream implements PushingAsyncDataInput.DataOutput<Event> {
+        long watermark = Long.MIN_VALUE;
+
+        @Override
+        public void emitWatermark(Watermark merged) {
+            watermark = merged.getTimestamp();
+        }
+
+        @Override
+        public void emitWatermark(WatermarkEvent event) {}
+
+        @Override
+        public void emitRecord(StreamRecord<Event> record) {}
+
+        @Override
+        public void emitWatermarkStatus(WatermarkStatus status) {}
+
+        @Override
+        public void emitLatencyMarker(LatencyMarker marker) {}
+
+        @Override
+        public void emitRecordAttributes(RecordAttributes attributes) {}
+    }
+}
