@@ -133,7 +133,8 @@ final class LocalCheckpointCacheTest {
         for (File file : FileUtils.listFiles(directory.resolve("local").toFile(), null, true)) {
             if (file.getName().endsWith(corrupt)) {
                 byte[] bytes = Files.readAllBytes(file.toPath());
-                bytes[bytes.length / 2] ^= 1;
+                // A table file has a varying number of hard links, and flipping a bit twice would repair it.
+                bytes[bytes.length / 2]++;
                 Files.write(file.toPath(), bytes);
             }
         }
