@@ -211,6 +211,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     }
 
     /** Exempts the caller from failure notification, because its reply is now handled elsewhere. */
+    @SuppressWarnings("ReferenceEquality")
     private void detachCaller(ReplyTo<? super R> replyTo) {
         if (replyTo == caller) {
             caller = null;
@@ -296,7 +297,7 @@ final class PartitionTurn<C, R> implements Turn<C, R> {
     }
 
     /** A deferred command, which is re-executed once its rows are loaded. */
-    private final class DeferredCommand extends RowLoader.Deferred {
+    final class DeferredCommand extends RowLoader.Deferred {
         private final C command;
         private final ReplyTo<? super R> replyTo;
 

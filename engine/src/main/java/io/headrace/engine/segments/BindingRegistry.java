@@ -8,6 +8,7 @@ import io.headrace.engine.segments.SegmentCommand.Read;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -244,7 +245,7 @@ public final class BindingRegistry {
         }
         List<WaitingRead> reads = new ArrayList<>(bindings.reads);
         reads.forEach(this::release);
-        return reads;
+        return Collections.unmodifiableList(reads);
     }
 
     private void release(WaitingRead read) {
@@ -298,7 +299,7 @@ public final class BindingRegistry {
             bindings.owner = null;
             releaseMemory(bindings);
         }
-        return transients;
+        return Collections.unmodifiableList(transients);
     }
 
     /** Clears all bindings and fails all waiting reads. */

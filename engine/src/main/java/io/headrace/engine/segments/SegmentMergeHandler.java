@@ -10,6 +10,7 @@ import io.headrace.engine.segments.SegmentCommand.Merge;
 import io.headrace.engine.segments.SegmentCommand.MergeBatch;
 import io.headrace.engine.segments.tier.TieringManager;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -245,6 +246,6 @@ final class SegmentMergeHandler {
             boolean accumulates = condition.updateType() == 3 && !absent;
             updates.put(id, accumulates ? current + condition.value() : condition.value());
         }
-        return updates;
+        return Collections.unmodifiableMap(updates);
     }
 }

@@ -35,6 +35,7 @@ public final class Layer {
     }
 
     /** Visits all puts and removals, ordered by map and key. */
+    @SuppressWarnings("ReferenceEquality")
     public void forEach(Visitor visitor) {
         maps.forEach(
                 (map, rows) -> rows.forEach((key, value) -> visitor.row(map, key, value == REMOVED ? null : value)));

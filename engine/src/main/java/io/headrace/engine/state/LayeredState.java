@@ -156,6 +156,7 @@ public final class LayeredState implements KeyedState {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality")
         public byte @Nullable [] head(byte[] key, int length) {
             byte[] changed = findChange(key);
             if (changed != null) {

@@ -25,6 +25,7 @@ final class MergedScan implements ByteScan {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean next() {
         while (step()) {
             if (value() != Layer.REMOVED) {

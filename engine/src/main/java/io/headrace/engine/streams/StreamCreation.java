@@ -22,6 +22,7 @@ import io.headrace.engine.streams.api.StreamReply.CreateStreamStatus;
 import io.headrace.engine.streams.epochs.Epoch;
 import io.headrace.engine.streams.epochs.Transition;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -213,7 +214,7 @@ final class StreamCreation implements Workflow {
         if (!name.isMark() && stream.isLocallyManaged() && !stream.hasDeferredMark) {
             calls.add(WorkflowCalls.to(new EnsureStream(name.mark(), MARK_CONFIGURATION)));
         }
-        return calls;
+        return Collections.unmodifiableList(calls);
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.headrace.engine.streams.api.StreamReply.UpdateStreamStatus;
 import io.headrace.engine.streams.epochs.StreamCuts;
 import io.headrace.engine.streams.epochs.StreamCuts.Order;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
@@ -117,7 +118,7 @@ final class StreamTruncation implements Workflow {
                 }
             }
         }
-        return calls;
+        return Collections.unmodifiableList(calls);
     }
 
     /** Returns the segments whose lengths must be fetched to verify the cut. */

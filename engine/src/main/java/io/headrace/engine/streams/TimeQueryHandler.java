@@ -20,6 +20,7 @@ import io.headrace.engine.streams.api.StreamReply.Times;
 import io.headrace.engine.streams.epochs.EpochGraph;
 import io.headrace.engine.streams.epochs.UpperBound;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +101,7 @@ final class TimeQueryHandler implements Workflow {
             String segment = SegmentNames.segment(pending.query().stream(), id);
             calls.add(new Call.ToSegment(call(pending.query(), segment, id)));
         }
-        return calls;
+        return Collections.unmodifiableList(calls);
     }
 
     private static SegmentCommand call(StreamCommand.TimeQuery query, String segment, long id) {

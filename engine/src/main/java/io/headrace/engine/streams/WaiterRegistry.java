@@ -90,7 +90,7 @@ final class WaiterRegistry {
     private record Key(Subject subject, Event event) {}
 
     /** A waiting caller. All callers have the same timeout, so they expire in arrival order. */
-    private abstract static class Waiter {
+    abstract static class Waiter {
         final ReplyTo<? super StreamReply> replyTo;
         final long deadlineMillis;
 

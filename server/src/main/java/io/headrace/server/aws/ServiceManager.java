@@ -16,6 +16,7 @@ final class ServiceManager {
     static final String USER = "headrace";
 
     /** The unit is not enabled, because the agent must attach the volume first, also after a reboot. */
+    @SuppressWarnings("InlineFormatString") // Too long for its method.
     private static final String UNIT = """
             [Unit]
             Description=Headrace %1$s

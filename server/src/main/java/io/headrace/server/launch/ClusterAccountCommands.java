@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         })
 final class ClusterAccountCommands extends BaseCommand {
 
-    private abstract static class StoreCommand extends ClusterCommands.AdminCommand {
+    abstract static class StoreCommand extends ClusterCommands.AdminCommand {
         abstract void run(ClusterSecurityStore store) throws IOException;
 
         @Override

@@ -219,6 +219,7 @@ public final class Listeners {
      *
      * @param nodes returns the live nodes of the cluster
      */
+    @SuppressWarnings("ReferenceEquality")
     HeadraceClient createInternalClient(URI controller, Supplier<Collection<NodeInfo>> nodes) {
         ClientOptions options = ClientOptions.of(controller)
                 .withLoops(gateway.instances())

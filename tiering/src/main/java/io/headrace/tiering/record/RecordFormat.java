@@ -11,6 +11,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -157,7 +158,7 @@ final class RecordFormat {
             ranges.add(range);
             offset = range.end();
         }
-        return ranges;
+        return Collections.unmodifiableList(ranges);
     }
 
     private int headerChecksum(ByteBuf buffer, int index) {

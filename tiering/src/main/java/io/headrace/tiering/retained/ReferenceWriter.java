@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,7 +121,7 @@ final class ReferenceWriter {
             }
             frames.add(frame);
         }
-        return frames;
+        return Collections.unmodifiableList(frames);
     }
 
     /** Returns retained file IDs by journal file number, or an empty map if the data must be copied. */
@@ -143,7 +144,7 @@ final class ReferenceWriter {
             }
             ids.put(file, id);
         }
-        return ids;
+        return Collections.unmodifiableMap(ids);
     }
 
     private synchronized void link(long file) {

@@ -25,6 +25,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -240,7 +241,7 @@ final class BridgeMember implements MemberPeer {
             }
             errors.put(nack.delivery(), nack.rejection());
         }
-        return errors;
+        return Collections.unmodifiableMap(errors);
     }
 
     @Override

@@ -47,7 +47,7 @@ public interface AccessService {
             return CompletableFuture.completedFuture(UNRESTRICTED);
         }
 
-        /** Returns an empty token, which signals to clients that no token is required. */
+        // Returns an empty token, which signals to clients that no token is required.
         @Override
         public String issueStoreToken(Principal principal, Map<Resource, Level> levels) {
             return "";

@@ -120,6 +120,7 @@ public final class Authorizer {
         return access.issueStoreToken(principal, tokenLevels(principal, scope, name, requested));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private @Nullable Permission findMissing(Principal principal, Action action) {
         if (principal == AccessService.UNRESTRICTED) {
             return null;
@@ -149,6 +150,7 @@ public final class Authorizer {
     }
 
     /** Returns whether the kind of credential permits an action. For example, a ticket must not prolong itself. */
+    @SuppressWarnings("ReferenceEquality")
     private static boolean isEligible(Principal principal, Action action) {
         Operation operation = action.operation();
         if (principal instanceof TicketHolder holder) {

@@ -17,6 +17,7 @@ public interface Principal {
      *
      * @param address the client's network address, which identifies a client that has not logged in
      */
+    @SuppressWarnings("ReferenceEquality")
     default BudgetOwner owner(String address) {
         return this == AccessService.ANONYMOUS || this == AccessService.UNRESTRICTED
                 ? BudgetOwner.ofAddress(address)

@@ -329,6 +329,7 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     /** Decodes a request only if its owner has room for the result, which can be fifty times as large. */
+    @SuppressWarnings("ReferenceEquality")
     private <Q extends Message, A extends Message> void admit(
             Procedure<Q, A> procedure, byte[] encoded, GrpcServerRequest<Buffer, A> call) throws IOException {
         counters.recordCall();
@@ -455,6 +456,7 @@ public final class ControlVerticle extends VerticleBase {
     }
 
     /** Looks up the streams of a reader group if the call could end their subscriptions. */
+    @SuppressWarnings("ReferenceEquality")
     private void authorizeCurrentStreams(Principal caller, GrpcResponder<?> responder, Runnable onAllowed) {
         Action action = responder.action;
         if (access == AccessService.OPEN || !ProcedureActions.affectsCurrentStreams(action)) {

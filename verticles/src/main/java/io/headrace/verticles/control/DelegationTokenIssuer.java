@@ -46,7 +46,7 @@ final class DelegationTokenIssuer {
     }
 
     /** Adds a token to any response that has a token field, because older clients do not request tokens separately. */
-    @SuppressWarnings("unchecked") // toBuilder() preserves the message type.
+    @SuppressWarnings({"unchecked", "ReferenceEquality"}) // toBuilder() preserves the message type.
     <A extends Message> A withToken(A response, Message request, Principal caller) {
         FieldDescriptor field = response.getDescriptorForType().findFieldByName("delegationToken");
         StreamInfo stream = field == null ? null : streamOf(request);

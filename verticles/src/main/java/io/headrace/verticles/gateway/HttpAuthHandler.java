@@ -105,6 +105,7 @@ public final class HttpAuthHandler {
     }
 
     /** Returns whether clients must authenticate. */
+    @SuppressWarnings("ReferenceEquality")
     public boolean isEnabled() {
         return access != AccessService.OPEN;
     }
@@ -295,6 +296,7 @@ public final class HttpAuthHandler {
     }
 
     /** Admits the connection of an authenticated WebSocket upgrade. Any other is admitted when its peer logs in. */
+    @SuppressWarnings("ReferenceEquality")
     public static void admitUpgrade(RoutingContext context) {
         if (principalOf(context) == AccessService.ANONYMOUS) {
             context.next();
@@ -384,6 +386,7 @@ public final class HttpAuthHandler {
     /**
      * Starts a browser session. If the credentials are invalid, fails with {@link ProblemException} and has no effect.
      */
+    @SuppressWarnings("ReferenceEquality")
     Future<Principal> startSession(RoutingContext context, String user, String password) {
         if (access == AccessService.OPEN) {
             return Future.succeededFuture(AccessService.UNRESTRICTED);
@@ -401,6 +404,7 @@ public final class HttpAuthHandler {
      * Identifies the caller of a public endpoint. The result is {@link AccessService#ANONYMOUS} if the request has no
      * credentials.
      */
+    @SuppressWarnings("ReferenceEquality")
     Future<Principal> identify(RoutingContext context) {
         if (access == AccessService.OPEN) {
             return Future.succeededFuture(AccessService.UNRESTRICTED);
@@ -485,6 +489,7 @@ public final class HttpAuthHandler {
         return sessions.end(context.request());
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void authorize(RoutingContext context, CompletableFuture<Principal> authentication) {
         Principal principal;
         try {

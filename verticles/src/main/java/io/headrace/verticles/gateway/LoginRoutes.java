@@ -33,6 +33,7 @@ final class LoginRoutes {
         api.route(router, HttpMethod.DELETE, LOGIN, Operation.CONNECT, this::logOut);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private ApiResponse describePrincipal(RoutingContext context, Principal principal) {
 
         return ApiResponse.ok(new JsonObject()

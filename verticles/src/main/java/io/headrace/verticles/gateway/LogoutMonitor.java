@@ -61,6 +61,7 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
     }
 
     /** Returns the last revocation for a new ticket. Fails with {@link ProblemException} if the subject is blocked. */
+    @SuppressWarnings("ReferenceEquality")
     Future<Long> admit(TicketSubject subject) {
         if (subject.name().isEmpty() || security.access == AccessService.OPEN) {
             return Future.succeededFuture(0L);

@@ -95,6 +95,7 @@ final class TicketRoutes {
         return bind(grant).map(bound -> sign(context, "", Quota.UNLIMITED, 0, List.of(bound), seconds));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<ApiResponse> revoke(RoutingContext context) {
         AccessService access = HttpAuthHandler.access(context);
         if (access == AccessService.OPEN) {

@@ -130,7 +130,7 @@ public final class Channels {
     public static void onReceived(Channel channel, Handler<Integer> receiver) {
         ContextInternal loop = ContextInternal.current();
         channel.pipeline().addFirst(new ChannelDuplexHandler() {
-            /** Decoders request the rest of a message even when auto-read is off. */
+            // Decoders request the rest of a message even when auto-read is off.
             @Override
             public void read(ChannelHandlerContext ctx) {
                 if (ctx.channel().config().isAutoRead()) {

@@ -94,6 +94,7 @@ final class WireAccessFilter {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void identify(Request request) {
         String bearer = token(request).bearer();
         boolean isAnonymous = access == AccessService.OPEN || bearer.equals(AccessService.ANONYMOUS.id());
@@ -121,6 +122,7 @@ final class WireAccessFilter {
     /**
      * Charges the connection to the first principal that uses it, and closes it if the connection quota is exceeded.
      */
+    @SuppressWarnings("ReferenceEquality")
     private boolean checkConnectionQuota(Request request) {
         if (access == AccessService.OPEN || connection.flow().isQuotaAttached()) {
             return true;
@@ -220,6 +222,7 @@ final class WireAccessFilter {
         return token;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Verdict check(Request request) {
         if (access == AccessService.OPEN) {
             return Verdict.ALLOWED;

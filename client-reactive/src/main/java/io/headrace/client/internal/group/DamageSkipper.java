@@ -12,6 +12,7 @@ import io.headrace.client.internal.read.SegmentPage;
 import io.headrace.client.internal.revision.SharedState;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -88,6 +89,6 @@ final class DamageSkipper {
             records.add(new GroupRecord.ReleaseSegment(SYNTHETIC_READER, segment, offset));
         });
         records.add(new GroupRecord.RemoveReader(SYNTHETIC_READER, Map.of()));
-        return records;
+        return Collections.unmodifiableList(records);
     }
 }

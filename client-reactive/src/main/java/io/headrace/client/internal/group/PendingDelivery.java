@@ -112,6 +112,7 @@ final class PendingDelivery<T> implements Delivery<T> {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void onRecall(Runnable action) {
         Runnable previous = onRecall;
         if ((previous == RECALLED || !ON_RECALL.compareAndSet(this, previous, action)) && state != ANSWERED) {

@@ -7,6 +7,7 @@ import io.headrace.client.internal.group.GroupRecord.CreateCheckpoint;
 import io.headrace.client.internal.group.GroupRecord.RemoveReader;
 import io.headrace.client.internal.group.GroupRecord.UpdateDistance;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -50,6 +51,6 @@ final class ReaderRemoval {
         } else {
             records.add(new RemoveReader(reader, offsets));
         }
-        return records;
+        return Collections.unmodifiableList(records);
     }
 }

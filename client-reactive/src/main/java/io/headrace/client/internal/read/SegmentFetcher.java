@@ -181,6 +181,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     }
 
     /** The check starts once the connection is open, so a recovery that it misses also ends that connection. */
+    @SuppressWarnings("ReferenceEquality")
     private void afterCheck(LineageMonitor lineage, Runnable next) {
         Future<Void> check = lineage.check();
         pendingCheck = check;

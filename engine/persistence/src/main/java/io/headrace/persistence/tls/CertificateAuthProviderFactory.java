@@ -26,7 +26,7 @@ public final class CertificateAuthProviderFactory implements BookieAuthProvider.
     @Override
     public BookieAuthProvider newProvider(BookieConnectionPeer peer, GenericCallback<Void> onComplete) {
         return new BookieAuthProvider() {
-            /** Called after every handshake, including failed ones. */
+            // Called after every handshake, including failed ones.
             @Override
             public void onProtocolUpgrade() {
                 boolean isAuthenticated =

@@ -210,6 +210,7 @@ public final class ProducerRegistry {
     public record Status(long last, StreamFormat format) {}
 
     /** Assigns a producer to {@code owner} and returns its status. */
+    @SuppressWarnings("ReferenceEquality")
     public Future<Status> query(Name name, Owner owner) {
         ProducerState state = acquire(name, owner);
         return withWriter(
@@ -251,6 +252,7 @@ public final class ProducerRegistry {
         return write(name, owner, first, events.size(), writer -> writer.writeBatch(first, events));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<List<WriteResult>> write(
             Name name,
             Owner owner,
@@ -435,6 +437,7 @@ public final class ProducerRegistry {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private ProducerState acquire(Name name, Owner owner) {
         ProducerState state = producers.computeIfAbsent(name, added -> new ProducerState());
         if (state.owner != owner) {
@@ -485,6 +488,7 @@ public final class ProducerRegistry {
     }
 
     /** Releases producers that a connection no longer claims. */
+    @SuppressWarnings("ReferenceEquality")
     void releaseAll(Owner owner, Collection<Name> names) {
         for (Name name : names) {
             ProducerState state = producers.get(name);

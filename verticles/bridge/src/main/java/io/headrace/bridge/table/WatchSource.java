@@ -32,7 +32,7 @@ public interface WatchSource {
         return new WatchSource() {
             private static final int MAX_OPEN_TABLES = 256;
 
-            /** The watches that follow a lookup share the table's layout. */
+            // The watches that follow a lookup share the table's layout.
             private final Map<TableName, KeyValueTable<TableKey, byte[]>> tables = new LruMap<>(MAX_OPEN_TABLES);
 
             @Override

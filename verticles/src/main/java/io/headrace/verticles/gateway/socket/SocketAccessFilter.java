@@ -86,6 +86,7 @@ public final class SocketAccessFilter {
         return auth.isExpired(principal);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean isAuthenticated() {
         return principal != AccessService.ANONYMOUS;
     }
