@@ -37,6 +37,9 @@ final class LeaseTable {
 
     private static final int FAILURES_BEFORE_SUSPICION = 2;
 
+    private static final Rejection CRASH =
+            Rejection.of("the worker crashed, disconnected or timed out during the attempt");
+
     /** A worker may be waiting for a full batch, so it holds a suspect alone only for this time. */
     private static final long ISOLATION_MILLIS = 10_000;
 
@@ -81,6 +84,9 @@ final class LeaseTable {
 
         /** Whether the offer is leased to nobody, until its grace period ends. */
         private boolean isHeldBack;
+
+        /** Whether the attempt counts as failed once the offer returns to the member. */
+        private boolean isCharged;
 
         private Offer(Delivery<byte[]> delivery) {
             this.delivery = delivery;
@@ -250,7 +256,7 @@ final class LeaseTable {
         long now = clock.nowMillis();
         if (now >= offer.graceEndMillis) {
             unparkRepeats(offer);
-            return offer.delivery.release();
+            return offer.isCharged ? offer.delivery.nack(CRASH.toException()) : offer.delivery.release();
         }
         offer.isHeldBack = true;
         var unused = startLease(offer, null, offer.graceEndMillis - now, now);
@@ -326,7 +332,7 @@ final class LeaseTable {
         holder.recalls.clear();
         Collections.reverse(returned);
         for (Offer offer : returned) {
-            if (offer.isRecalled) {
+            if (offer.isRecalled || offer.isCharged) {
                 var unused = release(offer);
             } else {
                 addFirst(heir == null ? shared : heir.reserved, offer);
@@ -335,13 +341,10 @@ final class LeaseTable {
     }
 
     private void charge(Offer offer) {
+        offer.isCharged = true;
         if (charged.add(offer.pointer()) && charged.size() > MAX_CHARGED_EVENTS) {
             charged.remove(charged.iterator().next());
         }
-        var unused = answer(
-                offer,
-                WorkerCommand.Kind.NACK,
-                Rejection.of("the worker crashed, disconnected or timed out during the attempt"));
     }
 
     /** Returns the deliveries that are not leased. */

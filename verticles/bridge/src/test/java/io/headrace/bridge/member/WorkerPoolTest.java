@@ -107,26 +107,34 @@ final class WorkerPoolTest {
     @Test
     @Seeded
     void keepsKeyOrderThroughReconnectsLostMessagesAndInterruptedSessions() {
-        Seeds.run(4, 300, seed -> {
-            simulate(seed, 4);
-            for (int step = 0; step < 40; step++) {
-                write(10);
-                cluster.lossRate = 0;
-                switch (cluster.random.nextInt(6)) {
-                    case 0 -> anyWorker().reconnect();
-                    case 1 -> anyWorker().crash();
-                    case 2 -> anyWorker().loseGateway();
-                    case 3 -> cluster.group.interrupt();
-                    default -> cluster.lossRate = 0.05;
-                }
-                cluster.run(cluster.random.nextInt(3_000));
-            }
-            cluster.lossRate = 0;
-            awaitAllJobs();
+        Seeds.run(4, 300, this::runWithFaults);
+    }
 
-            assertKeyOrder();
-            assertNothingRemainsAfterLeaving();
-        });
+    /** A worker rejoins for the third time while its call is still running, so the attempt counts as a crash. */
+    @Test
+    void keepsKeyOrderWhenRunningCallIsCharged() {
+        runWithFaults(199870194811935L);
+    }
+
+    private void runWithFaults(long seed) {
+        simulate(seed, 4);
+        for (int step = 0; step < 40; step++) {
+            write(10);
+            cluster.lossRate = 0;
+            switch (cluster.random.nextInt(6)) {
+                case 0 -> anyWorker().reconnect();
+                case 1 -> anyWorker().crash();
+                case 2 -> anyWorker().loseGateway();
+                case 3 -> cluster.group.interrupt();
+                default -> cluster.lossRate = 0.05;
+            }
+            cluster.run(cluster.random.nextInt(3_000));
+        }
+        cluster.lossRate = 0;
+        awaitAllJobs();
+
+        assertKeyOrder();
+        assertNothingRemainsAfterLeaving();
     }
 
     @Test
