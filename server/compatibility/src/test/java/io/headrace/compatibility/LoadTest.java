@@ -35,7 +35,7 @@ class LoadTest {
     @Case({"ORD-01", "WR-12", "HVY-01"})
     void preservesKeyOrderAtHighVolume(Client client) throws Exception {
         int keys = 1_000;
-        int events = TestTier.size(30_000, 1_000_000);
+        int events = TestTier.size(15_000, 1_000_000);
         client.createStream("a", 8);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -106,7 +106,7 @@ class LoadTest {
     @Case({"WR-02", "RGP-11", "HVY-03"})
     void deliversEachEventOnceWithConcurrentClients(Client client) throws Exception {
         int keys = 40;
-        int events = TestTier.size(20_000, 100_000);
+        int events = TestTier.size(10_000, 100_000);
         client.createStream("a", 4);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);

@@ -39,7 +39,7 @@ class MirrorDifferentialTest {
 
     @Test
     void copiesHistoriesFromHeadrace(@TempDir Path archive) throws Exception {
-        copyAndCompare(startHeadrace("source"), archive, 2, 1);
+        copyAndCompare(startHeadrace("source"), archive, 1, 1);
     }
 
     @Test

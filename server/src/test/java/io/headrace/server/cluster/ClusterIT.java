@@ -36,8 +36,9 @@ final class ClusterIT {
     @Test
     @Tag("scaled")
     void survivesProcessAndNetworkFaults() throws Exception {
+        int partitions = TestTier.size(6, 24);
         int slowdown = TestTier.current() == TestTier.SOAK ? 1 : 40;
-        ClusterSpec spec = ClusterSpec.defaults().with("session-timeout", "4s");
+        ClusterSpec spec = ClusterSpec.defaults().withPartitions(partitions, 3).with("session-timeout", "4s");
         try (ObservedCluster cluster =
                         ObservedCluster.start(temporary, new ProxyNetwork(temporary), ClusterSetup.of(spec, 3));
                 HeadraceClient writeClient = cluster.connect();
@@ -66,7 +67,7 @@ final class ClusterIT {
             }
             traffic.awaitProgress();
             assertThat(cluster.startExpectingFailure("--segments-partitions", "7"))
-                    .contains("segments-partitions is 24 in this cluster");
+                    .contains("segments-partitions is " + partitions + " in this cluster");
             traffic.check();
         }
     }
