@@ -383,9 +383,14 @@ public final class FlinkProcessCluster implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        replacements = 0;
-        taskManagers.forEach(process -> process.destroyForcibly().onExit().join());
+    public void close() {
+        // Waiting for an exit under the lock can deadlock, because the thread that reports exits needs it.
+        List<Process> running;
+        synchronized (this) {
+            replacements = 0;
+            running = List.copyOf(taskManagers);
+        }
+        running.forEach(process -> process.destroyForcibly().onExit().join());
         jobManager.destroyForcibly().onExit().join();
     }
 }
