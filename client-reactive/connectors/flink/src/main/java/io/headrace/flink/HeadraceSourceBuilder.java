@@ -36,7 +36,7 @@ public final class HeadraceSourceBuilder<T> {
     private @Nullable EventDeserializer<T> deserializer;
     private boolean failOnDataLoss = true;
     private Duration discoveryInterval = DISCOVERY_INTERVAL;
-    private @Nullable Duration handOverWait;
+    private boolean keyOrder = true;
     private boolean watermarksFromWriters;
     private String retentionGroup = "";
 
@@ -147,15 +147,17 @@ public final class HeadraceSourceBuilder<T> {
     }
 
     /**
-     * Sets the maximum time that a segment waits for a checkpoint if a predecessor was read by another subtask,
-     * as after a split or a merge. Until the checkpoint completes, the predecessors' last events may still be in flight and could
-     * be overtaken by newer events with the same key. The source triggers the checkpoint immediately.
+     * Sets whether the events of a routing key must stay in order when segments merge. Defaults to true.
      *
-     * <p>Must not be negative; zero disables the wait. Defaults to one minute, or to zero for bounded jobs without
-     * checkpointing.
+     * <p>A segment whose predecessors were read by other subtasks then waits for a checkpoint, which the source triggers. In a job
+     * without checkpoints, one subtask reads all segments that can share a key. A source with several subtasks fails at its start if
+     * checkpoints do not flush the earlier events, because they are unaligned or an ordered asynchronous operator precedes the
+     * first exchange.
+     *
+     * <p>Event time and exactly-once delivery do not depend on this setting.
      */
-    public HeadraceSourceBuilder<T> handOverWait(Duration maxWait) {
-        handOverWait = maxWait;
+    public HeadraceSourceBuilder<T> keyOrder(boolean required) {
+        keyOrder = required;
         return this;
     }
 
@@ -194,9 +196,8 @@ public final class HeadraceSourceBuilder<T> {
             throw new IllegalArgumentException("controller(...) is required, for example tcp://127.0.0.1:9090");
         }
         checkStreams();
-        if (discoveryInterval.isNegative() || (handOverWait != null && handOverWait.isNegative())) {
-            throw new IllegalArgumentException("discoveryInterval and handOverWait must not be negative, got "
-                    + discoveryInterval + " and " + handOverWait);
+        if (discoveryInterval.isNegative()) {
+            throw new IllegalArgumentException("discoveryInterval must not be negative, got " + discoveryInterval);
         }
         ConnectionOptions connection = new ConnectionOptions(controller, user, passwordFile, tokenFile, trust);
         SourceSettings settings = new SourceSettings(
@@ -207,7 +208,7 @@ public final class HeadraceSourceBuilder<T> {
                 end,
                 failOnDataLoss,
                 discoveryInterval,
-                handOverWait,
+                keyOrder,
                 watermarksFromWriters,
                 retentionGroup);
         return new HeadraceSource<>(settings, eventDeserializer);

@@ -22,10 +22,12 @@ import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.test.junit5.InjectMiniCluster;
 import org.apache.flink.util.Collector;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -285,35 +287,27 @@ final class EventTimeIT extends FlinkSourceTestBase {
                 .withTimestampAssigner((event, ignored) -> Long.parseLong(event.substring(event.indexOf('/') + 1)));
     }
 
-    /** Creates a stream that starts with two segments, so that they can go to different subtasks. */
-    private StreamName createSplitStream() {
-        StreamName stream = createStream("a", 2);
-        admin.tail(stream).flatMapCompletable(admin::truncate).blockingAwait();
-        return stream;
-    }
-
-    /** Without checkpoints, the merged segment waits for the whole handover time, which exceeds the idle timeout. */
+    /** The merged segment waits for the minimum pause between checkpoints, which exceeds the idle timeout. */
     @Tag("soak")
     @Test
-    void holdsWatermarkForMergedSegmentDespiteIdleTimeout() throws Exception {
-        StreamName stream = createSplitStream();
+    void holdsWatermarkForMergedSegmentDespiteIdleTimeout(@InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName stream = createWithoutHistory("a", 2);
         write(stream, 5);
         StreamName ahead = createStream("ahead", 1);
         write(ahead, "ahead/1000000");
-        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
+        StreamExecutionEnvironment env = environment("");
+        env.getCheckpointConfig().setMinPauseBetweenCheckpoints(12_000);
         env.getConfig().setAutoWatermarkInterval(1);
         env.setParallelism(1);
-        env.fromSource(
-                        source(stream).handOverWait(Duration.ofSeconds(12)).build(),
-                        watermarkStrategy().withIdleness(Duration.ofSeconds(8)),
-                        "source")
+        env.fromSource(source(stream).build(), watermarkStrategy().withIdleness(Duration.ofSeconds(8)), "source")
                 .setParallelism(2)
                 .union(env.fromSource(source(ahead).build(), watermarkStrategy(), "ahead"))
                 .process(new LateEventMarker())
                 .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
-        start(env);
+        JobClient job = start(env);
         eventually(() -> JobOutputCollector.records(scope).size() == 1 + written * KEYS);
+        cluster.triggerCheckpoint(job.getJobID()).join();
 
         scale(stream, 1);
         write(stream, 5);
@@ -325,7 +319,7 @@ final class EventTimeIT extends FlinkSourceTestBase {
     /** Alignment pauses the long segment indefinitely if the finished one holds back the watermark until the merge. */
     @Test
     void readsMergeOfUnequalSegmentsWithWatermarkAlignment() throws Exception {
-        StreamName stream = createSplitStream();
+        StreamName stream = createWithoutHistory("a", 2);
         int events = 200;
         String key = "k".repeat(50_000);
         write(stream, 1);
@@ -354,7 +348,7 @@ final class EventTimeIT extends FlinkSourceTestBase {
 
     @Test
     void advancesWatermarkAfterMergeLeavesSubtaskWithoutSegments() throws Exception {
-        StreamName stream = createSplitStream();
+        StreamName stream = createWithoutHistory("a", 2);
         StreamExecutionEnvironment env = environment("");
         env.fromSource(source(stream).build(), watermarkStrategy(), "source")
                 .setParallelism(2)

@@ -175,6 +175,13 @@ abstract class FlinkSourceTestBase {
         return stream;
     }
 
+    /** Creates a stream whose segments have no common predecessor, so that they can go to different subtasks. */
+    StreamName createWithoutHistory(String name, int segments) {
+        StreamName stream = createStream(name, segments);
+        admin.tail(stream).flatMapCompletable(admin::truncate).blockingAwait();
+        return stream;
+    }
+
     /** Returns the total length of the current segments in bytes. */
     static long length(StreamName stream) {
         return admin.tail(stream).blockingGet().offsets().values().stream()

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.client.KeyRange;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamCut;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
 import io.headrace.codecs.name.RoutingKeyHash;
@@ -181,29 +182,18 @@ final class HandoverIT extends FlinkSourceTestBase {
                                 .qualified())));
     }
 
-    private StreamName createWithoutHistory(int segments) {
-        StreamName stream = createStream("a", segments);
-        admin.tail(stream).flatMapCompletable(admin::truncate).blockingAwait();
-        return stream;
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void emitsNoLateEventsAfterMergeWithIdleSegment(int idle, @InjectMiniCluster MiniCluster cluster) throws Exception {
-        StreamName stream = createWithoutHistory(3);
+        StreamName stream = createWithoutHistory("a", 3);
         List<StreamSegment> merged = admin.currentSegments(stream).blockingGet().subList(0, 2);
         List<Integer> others = keysIn(merged.get(1).high(), 1);
         List<Integer> active = new ArrayList<>(keysIn(0, 1));
         active.removeAll(keysIn(merged.get(idle).low(), merged.get(idle).high()));
-        Configuration settings = settings("");
-        settings.set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000));
-        settings.set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, Duration.ofDays(1));
         try (ConnectorLogCapture log = new ConnectorLogCapture()) {
-            JobClient job = start(
-                    source(stream).handOverWait(Duration.ofDays(1)), inOrder().withIdleness(IDLE_TIMEOUT), 3, settings);
+            JobClient job = start(source(stream), inOrder().withIdleness(IDLE_TIMEOUT), 3, onRequestOnly());
             step(stream, keysIn(0, 1), keysIn(0, 1));
-            // The minimum pause applies only after the first checkpoint.
-            cluster.triggerCheckpoint(job.getJobID()).join();
+            checkpoint(cluster, job);
             eventually(() -> {
                 step(stream, active, active);
                 return watermark() > 0;
@@ -216,12 +206,84 @@ final class HandoverIT extends FlinkSourceTestBase {
                 step(stream, active, others);
             }
             eventually(() -> {
-                cluster.triggerCheckpoint(job.getJobID()).join();
+                checkpoint(cluster, job);
                 return metrics.sum(job, "unassignedSplits") == 0;
             });
         }
         awaitTime(written - 1, active);
         assertNoneLate();
+    }
+
+    @Test
+    void emitsNoLateEventsAfterMergeOfIdleSegments(@InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName stream = createWithoutHistory("a", 3);
+        List<StreamSegment> merged = admin.currentSegments(stream).blockingGet().subList(0, 2);
+        List<Integer> all = keysIn(0, 1);
+        List<Integer> others = keysIn(merged.get(1).high(), 1);
+        JobClient job = start(source(stream), inOrder().withIdleness(IDLE_TIMEOUT), 3, onRequestOnly());
+        step(stream, all, all);
+        checkpoint(cluster, job);
+        eventually(() -> {
+            step(stream, others, others);
+            return watermark() > 0;
+        });
+
+        replace(stream, merged, 1);
+        eventually(() -> metrics.sum(job, "unassignedSplits") == 1);
+        // Events from the enumerator and from the server take different paths, so the subtasks may not know of the
+        // merge yet.
+        savepoint(job);
+        for (int i = 0; i < 10; i++) {
+            step(stream, all, others);
+        }
+        int last = written - 1;
+        eventually(() -> {
+            checkpoint(cluster, job);
+            step(stream, others, others);
+            return watermark() > last + 1;
+        });
+
+        awaitTime(last, all);
+        assertNoneLate();
+    }
+
+    @Test
+    void advancesWatermarkPastSegmentWhoseBacklogWasSkipped() throws Exception {
+        StreamName skipped = createStream("skipped", 1);
+        StreamName active = createStream("active", 1);
+        StreamCut start = admin.tail(skipped).blockingGet();
+        write(skipped, "0/0");
+        admin.tail(skipped).flatMapCompletable(admin::truncate).blockingAwait();
+
+        start(
+                source(active)
+                        .streams(skipped.toString(), active.toString())
+                        .startingAt(StartingPosition.cuts(start.toText()))
+                        .failOnDataLoss(false),
+                inOrder().withIdleness(IDLE_TIMEOUT),
+                2,
+                settings(""));
+
+        eventually(() -> {
+            step(active, List.of(0), List.of(0));
+            return watermark() > 0;
+        });
+    }
+
+    /** Returns settings under which only the test triggers checkpoints, once it has triggered the first. */
+    private static Configuration onRequestOnly() {
+        return settings("")
+                .set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000))
+                .set(CheckpointingOptions.MIN_PAUSE_BETWEEN_CHECKPOINTS, Duration.ofDays(1));
+    }
+
+    private static void checkpoint(MiniCluster cluster, JobClient job) {
+        cluster.triggerCheckpoint(job.getJobID()).join();
+    }
+
+    /** Waits until the subtasks have handled all earlier events from the enumerator. A savepoint ends no handover. */
+    private static void savepoint(JobClient job) throws Exception {
+        FlinkJobUtils.savepoint(job, directory.resolve("savepoints"));
     }
 
     @Test
@@ -244,7 +306,7 @@ final class HandoverIT extends FlinkSourceTestBase {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"takes no aligned checkpoints", "assigns watermarks after a source"})
+    @ValueSource(strings = {"takes unaligned checkpoints", "assigns watermarks after a source"})
     void keepsSuccessorsWithSubtaskIfJob(String reason) throws Exception {
         StreamName stream = createStream("a", 1);
         boolean isUnaligned = reason.contains("checkpoints");
@@ -270,7 +332,7 @@ final class HandoverIT extends FlinkSourceTestBase {
 
     @Test
     void finishesBoundedJobWithAlignmentAfterMerge() throws Exception {
-        StreamName stream = createWithoutHistory(2);
+        StreamName stream = createWithoutHistory("a", 2);
         write(stream, 2);
         scale(stream, 1);
         int events = 30;
@@ -351,7 +413,7 @@ final class HandoverIT extends FlinkSourceTestBase {
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isBounded, boolean isUnaligned)
             throws Exception {
         Random random = new Random(seed);
-        StreamName stream = createWithoutHistory(1 + random.nextInt(3));
+        StreamName stream = createWithoutHistory("a", 1 + random.nextInt(3));
         WatermarkStrategy<String> strategy = hasIdleness ? inOrder().withIdleness(IDLE_TIMEOUT) : inOrder();
         if (hasAlignment) {
             strategy = strategy.withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(10));
@@ -363,7 +425,8 @@ final class HandoverIT extends FlinkSourceTestBase {
         try (ConnectorLogCapture log = new ConnectorLogCapture()) {
             for (int run = 0; run < (isBounded ? 1 : 2); run++) {
                 Configuration settings = settings(savepoint).set(CheckpointingOptions.ENABLE_UNALIGNED, isUnaligned);
-                JobClient job = isBounded ? null : start(source(stream), strategy, 4 - run, settings);
+                JobClient job =
+                        isBounded ? null : start(source(stream).keyOrder(!isUnaligned), strategy, 4 - run, settings);
                 for (int round = 0; round < TestTier.size(4, 12) * (isBounded ? 2 : 1); round++) {
                     step(stream, keys, isBounded ? List.of() : keys);
                     List<StreamSegment> sealed = scaleRandomly(stream, random);
@@ -379,7 +442,11 @@ final class HandoverIT extends FlinkSourceTestBase {
                     }
                 }
                 if (job == null) {
-                    start(source(stream).boundedBy(StoppingPosition.latest()), strategy, 4, settings)
+                    start(
+                                    source(stream).keyOrder(!isUnaligned).boundedBy(StoppingPosition.latest()),
+                                    strategy,
+                                    4,
+                                    settings)
                             .getJobExecutionResult()
                             .get(HANG_SECONDS, TimeUnit.SECONDS);
                 } else {

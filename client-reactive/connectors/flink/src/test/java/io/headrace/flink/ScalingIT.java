@@ -5,8 +5,11 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.Event;
+import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectorLogCapture;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -108,10 +111,43 @@ final class ScalingIT extends FlinkSourceTestBase {
         awaitAll();
     }
 
+    /** Connector 0.4.0 took the savepoint with three subtasks, while the merged segment waited for a checkpoint. */
+    @Test
+    void restoresSavepointOfPreviousReleaseDuringMerge() throws Exception {
+        scope = "released";
+        admin.createScope(scope).ignoreElement().blockingAwait();
+        StreamName merged = createWithoutHistory("merged", 2);
+        StreamName open = createStream("open", 1);
+        write(merged, 5);
+        write(open, "open/0");
+        List<String> alreadyRead = client.reader(merged, Serializers.utf8())
+                .events()
+                .take((long) written * KEYS)
+                .map(Event::value)
+                .startWithItem("open/0")
+                .toList()
+                .blockingGet();
+        alreadyRead.forEach(new JobOutputCollector(scope)::map);
+        scale(merged, 1);
+        write(merged, 5);
+        write(open, "open/1");
+
+        start(
+                source(merged).streams(merged.toString(), open.toString()),
+                4,
+                Path.of("src/test/resources/0.4.0/savepoint").toUri().toString());
+        scale(merged, 4);
+        write(merged, 5);
+
+        eventually(() -> JobOutputCollector.records(scope).size() >= written * KEYS + 2);
+        assertThat(JobOutputCollector.findOrderViolation(JobOutputCollector.records(scope)))
+                .isEmpty();
+    }
+
     @Test
     void triggersEarlyCheckpointForMergedSegment() throws Exception {
         StreamName stream = createTwoSegmentStream();
-        start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ZERO));
+        start(rarelyCheckpointed(source(stream), Duration.ZERO));
         awaitAll();
         scale(stream, 1);
         write(stream, 5);
@@ -121,7 +157,7 @@ final class ScalingIT extends FlinkSourceTestBase {
     @Test
     void leavesMergedSegmentUnassignedUntilCheckpoint(@InjectMiniCluster MiniCluster cluster) throws Exception {
         StreamName stream = createTwoSegmentStream();
-        JobClient job = start(rarelyCheckpointed(source(stream).handOverWait(Duration.ofDays(1)), Duration.ofDays(1)));
+        JobClient job = start(rarelyCheckpointed(source(stream), Duration.ofDays(1)));
         awaitAll();
         // The minimum pause applies only after the first checkpoint.
         eventually(() -> cluster.triggerCheckpoint(job.getJobID())
@@ -172,9 +208,7 @@ final class ScalingIT extends FlinkSourceTestBase {
 
     /** Creates a stream with events in two segments. */
     private StreamName createTwoSegmentStream() {
-        StreamName stream = createStream("a", 2);
-        // Truncate the predecessor, or its reader would be assigned both segments.
-        admin.truncate(admin.tail(stream).blockingGet()).blockingAwait();
+        StreamName stream = createWithoutHistory("a", 2);
         write(stream, 5);
         return stream;
     }

@@ -104,8 +104,8 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
     void matchesBatchModeDuringScalingAndAfterRestore(
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isUnaligned) throws Exception {
         ScalingHistory history = new ScalingHistory(client, scope, seed);
-        String options =
-                (hasIdleness ? ", 'scan.watermark.idle-timeout' = '300ms'" : "") + (hasAlignment ? ALIGNED : "");
+        String options = (hasIdleness ? ", 'scan.watermark.idle-timeout' = '300ms'" : "")
+                + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '" + !isUnaligned + "'";
         String savepoint = "";
         for (int parallelism : List.of(4, 3)) {
             StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(

@@ -42,8 +42,7 @@ final class EarlyCheckpointTrigger {
     }
 
     /**
-     * Returns whether checkpointing is known to be disabled. Returns false if unknown, because event ordering depends
-     * on waiting for checkpoints.
+     * Returns whether checkpointing is known to be disabled. Returns false if unknown.
      */
     boolean isCheckpointingDisabled() {
         return isCheckpointingDisabled;

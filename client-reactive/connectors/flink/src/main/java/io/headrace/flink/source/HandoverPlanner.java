@@ -14,6 +14,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *       successor stays with the reader of the most advanced predecessor.
  *   <li>A reader without segments becomes idle only once a checkpoint covers its last one, because a chained operator may buffer
  *       events until the next watermark or barrier, as SQL's window aggregation does. Until then it follows the slowest segment.
+ *   <li>Flink ignores the hold of rule 1 if all predecessors were idle. If their successor has to wait, all readers therefore hold
+ *       back their watermarks until a checkpoint covers the events that were written to it meanwhile ({@link BacklogHold}).
  * </ol>
  *
  * <p>Not thread-safe.
@@ -67,6 +71,34 @@ final class HandoverPlanner {
         });
     }
 
+    /** Records the offsets of the segments whose backlog a reader has emitted. */
+    void onBacklogsRead(int reader, Map<String, Long> offsets) {
+        offsets.forEach((segment, offset) -> {
+            LedgerEntry entry = entries.get(segment);
+            if (entry == null || entry.backlog == null || entry.phase != Phase.ASSIGNED || entry.reader != reader) {
+                return;
+            }
+            entry.backlog.markRead();
+            if (offset == entry.split.offset()) {
+                entry.backlog = null; // no event is in flight
+            }
+        });
+    }
+
+    /** Passes the hold of a finished segment on, because its backlog may continue in the successors. */
+    void onSuccessorsFound(LedgerEntry entry) {
+        if (entry.backlog != null && !entry.backlog.isRead() && entry.successors != null) {
+            entry.backlog.markRead();
+            entry.successors.stream().map(entries::get).forEach(HandoverPlanner::holdForBacklog);
+        }
+    }
+
+    private static void holdForBacklog(@Nullable LedgerEntry entry) {
+        if (entry != null && entry.backlog == null) {
+            entry.backlog = new BacklogHold();
+        }
+    }
+
     void onReaderReset(int reader) {
         for (LedgerEntry entry : entries.values()) {
             if (entry.finisher == reader) {
@@ -77,6 +109,7 @@ final class HandoverPlanner {
             entry.isIdle = false;
             entry.target = NO_READER;
             entry.targetCheckpoint = NO_CHECKPOINT;
+            entry.backlog = null;
         }
         readerWatermarks.remove(reader);
     }
@@ -86,11 +119,19 @@ final class HandoverPlanner {
             if (entry.target != NO_READER) {
                 entry.targetCheckpoint = Math.min(entry.targetCheckpoint, checkpointId);
             }
+            if (entry.backlog != null) {
+                entry.backlog.onCheckpointStarted(checkpointId, entry.watermark);
+            }
         }
     }
 
     void onCheckpointCompleted(long checkpointId) {
         completedCheckpoint = Math.max(completedCheckpoint, checkpointId);
+        for (LedgerEntry entry : entries.values()) {
+            if (entry.backlog != null && entry.backlog.onCheckpointCompleted(checkpointId)) {
+                entry.backlog = null;
+            }
+        }
     }
 
     /** Returns the predecessors whose finishers hold back their watermarks for a segment. */
@@ -204,10 +245,11 @@ final class HandoverPlanner {
     /**
      * Returns the reader that can take a held segment now, or {@link LedgerEntry#NO_READER}.
      *
-     * @param leader the finisher of the {@linkplain #leaderOf leading predecessor}
+     * @param leading the {@linkplain #leaderOf leading predecessor}
      * @param eligible the result of {@link SegmentLedger#eligibleReader}
      */
-    int handOver(LedgerEntry entry, int leader, int eligible, Map<Integer, Integer> loads, boolean isOverdue) {
+    int handOver(LedgerEntry entry, LedgerEntry leading, int eligible, Map<Integer, Integer> loads, boolean isOverdue) {
+        int leader = leading.finisher;
         int target = entry.target == NO_READER ? leader : entry.target;
         boolean isCounted = entry.targetCheckpoint <= completedCheckpoint
                 || target == leader
@@ -215,10 +257,15 @@ final class HandoverPlanner {
         if (isCounted && (eligible == ANY_READER || eligible == target)) {
             return target;
         }
-        // A reader that has run out of segments takes a reserved one back. Otherwise a backfill would wait for a
-        // checkpoint
-        // at every split.
-        return isOverdue || (eligible == leader && loads.getOrDefault(leader, 0) == 0) ? leader : NO_READER;
+        // The leader takes a reserved segment back once it has no others. Otherwise a backfill would wait at every
+        // split.
+        if ((eligible == ANY_READER || eligible == leader) && (isOverdue || loads.getOrDefault(leader, 0) == 0)) {
+            return leader;
+        }
+        if (leading.isIdle) {
+            holdForBacklog(entry);
+        }
+        return NO_READER;
     }
 
     boolean isWatermarkHeldFor(LedgerEntry entry) {
@@ -244,9 +291,13 @@ final class HandoverPlanner {
             }
         });
         Set<Integer> unflushed = willFlush ? unflushedReaders() : Set.of();
-        if (!unflushed.isEmpty()) {
+        OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
+        if (!unflushed.isEmpty() || backlog.isPresent()) {
+            // A hold raises the watermark of a reader without active segments, which must not pass the job's.
             long slowest = lowestWatermark(entry -> !entry.isIdle);
             unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));
+            backlog.ifPresent(millis ->
+                    readersNotJoining().forEach(reader -> limits.merge(reader, Math.min(millis, slowest), Math::min)));
         }
         Map<Integer, WatermarkHold> holds = new TreeMap<>();
         for (int reader : ledger.readers()) {
@@ -261,6 +312,31 @@ final class HandoverPlanner {
         return holds;
     }
 
+    /**
+     * Returns the readers to which rule 4 applies. One that joins a hold under rule 2 must reach its watermark to be counted. That
+     * cannot advance the job's watermark, which the leader holds back.
+     */
+    private Set<Integer> readersNotJoining() {
+        Set<Integer> readers = new HashSet<>(ledger.readers());
+        entries.values().stream()
+                .filter(entry -> entry.target != NO_READER
+                        && holdersOf(entry).noneMatch(predecessor -> predecessor.finisher == entry.target))
+                .forEach(entry -> readers.remove(entry.target));
+        return readers;
+    }
+
+    private Stream<BacklogHold> backlogHolds() {
+        return entries.values().stream().map(entry -> entry.backlog).filter(Objects::nonNull);
+    }
+
+    /** Returns the segments for which {@link #onBacklogsRead} is needed. */
+    Set<String> unreadBacklogs() {
+        return entries.values().stream()
+                .filter(entry -> entry.phase == Phase.ASSIGNED && entry.backlog != null && !entry.backlog.isRead())
+                .map(entry -> entry.split.splitId())
+                .collect(Collectors.toSet());
+    }
+
     /** Returns the readers to which rule 3 applies. */
     private Set<Integer> unflushedReaders() {
         Set<Integer> unflushed = new HashSet<>();
@@ -273,7 +349,8 @@ final class HandoverPlanner {
 
     /** Returns the streams whose segments a hold follows, and for which {@link #updateWatermarks} is therefore needed. */
     Set<String> followedStreams(boolean willFlush) {
-        boolean followsAll = willFlush && !unflushedReaders().isEmpty();
+        boolean followsAll = (willFlush && !unflushedReaders().isEmpty())
+                || backlogHolds().findAny().isPresent();
         return entries.values().stream()
                 .filter(entry -> entry.phase == Phase.UNASSIGNED
                         ? !ledger.isReady(entry) && isWatermarkHeldFor(entry)

@@ -34,7 +34,7 @@ public final class HeadraceSourceReader<T>
     private final @Nullable WriterWatermarkTracker watermarks;
 
     /** The positions of the segments being read. */
-    private final Map<String, SegmentState> open = new HashMap<>();
+    private final Map<String, SegmentState> open;
 
     /** Finished segments that the enumerator has not yet acknowledged. */
     private final Map<String, SegmentSplit> finished = new HashMap<>();
@@ -51,17 +51,21 @@ public final class HeadraceSourceReader<T>
     private int polls;
 
     private HeadraceSourceReader(
-            SharedClient client, SourceSettings settings, EventEmitter<T> emitter, SourceReaderContext context) {
+            SharedClient client,
+            SourceSettings settings,
+            EventEmitter<T> emitter,
+            SourceReaderContext context,
+            Map<String, SegmentState> open) {
         super(
                 new SegmentFetcherManager(
-                        splitReaderSupplier(client, settings, context.metricGroup()), context.getConfiguration()),
+                        splitReaderSupplier(client, settings, context.metricGroup(), open), context.getConfiguration()),
                 emitter,
                 context.getConfiguration(),
                 context);
         this.client = client;
+        this.open = open;
         this.holds = new WatermarkHolds(
-                split -> SourceBacklogTracker.unreadBytes(client.client().administration(), split)
-                        .map(bytes -> bytes == 0),
+                split -> SourceBacklogTracker.unreadBytes(client.client().administration(), split),
                 splitFetcherManager.getQueue()::notifyAvailable);
         this.watermarks = settings.watermarksFromWriters()
                 ? new WriterWatermarkTracker(client.client(), splitFetcherManager.getQueue()::notifyAvailable)
@@ -69,7 +73,10 @@ public final class HeadraceSourceReader<T>
     }
 
     private static Supplier<SplitReader<Event<byte[]>, SegmentSplit>> splitReaderSupplier(
-            SharedClient client, SourceSettings settings, SourceReaderMetricGroup metrics) {
+            SharedClient client,
+            SourceSettings settings,
+            SourceReaderMetricGroup metrics,
+            Map<String, SegmentState> open) {
         Counter truncatedBytes = metrics.counter("truncatedBytes");
         Counter truncatedSegments = metrics.counter("truncatedSegments");
         SourceBacklogTracker backlog = new SourceBacklogTracker(client.client().administration());
@@ -79,7 +86,12 @@ public final class HeadraceSourceReader<T>
         metrics.setPendingRecordsGauge(() ->
                 (long) (backlog.bytes() / Math.max(1.0, (double) bytes.getCount() / Math.max(1, records.getCount()))));
         return () -> new SegmentSplitReader(
-                client.client(), settings.failOnDataLoss(), truncatedBytes, truncatedSegments, backlog);
+                client.client(),
+                settings.failOnDataLoss(),
+                truncatedBytes,
+                truncatedSegments,
+                backlog,
+                (segment, offset) -> Objects.requireNonNull(open.get(segment)).skipTo(offset));
     }
 
     /**
@@ -93,7 +105,8 @@ public final class HeadraceSourceReader<T>
                 SharedClient.of(settings.connection()),
                 settings,
                 new EventEmitter<>(deserializer, context.metricGroup()),
-                context);
+                context,
+                new HashMap<>());
     }
 
     @Override
@@ -123,7 +136,7 @@ public final class HeadraceSourceReader<T>
 
     private List<SegmentSplit> positions() {
         List<SegmentSplit> positions = holds.positions();
-        open.values().forEach(state -> positions.add(state.toSplit()));
+        open.values().forEach(state -> positions.add(state.unread()));
         return positions;
     }
 
@@ -191,13 +204,21 @@ public final class HeadraceSourceReader<T>
             }
             applyHolds();
         } else if (event instanceof WatermarkRequest request) {
-            context.sendSourceEventToCoordinator(new WatermarkReport(open.values().stream()
-                    .filter(segment -> request.streams().contains(segment.stream()))
-                    .collect(Collectors.toMap(SegmentState::name, this::watermarkOf))));
+            context.sendSourceEventToCoordinator(report(request));
         } else if (event instanceof InitialAssignmentComplete) {
             holds.completeStart();
             applyHolds();
         }
+    }
+
+    private WatermarkReport report(WatermarkRequest request) {
+        return new WatermarkReport(
+                open.values().stream()
+                        .filter(segment -> request.streams().contains(segment.stream()))
+                        .collect(Collectors.toMap(SegmentState::name, this::watermarkOf)),
+                open.values().stream()
+                        .filter(segment -> request.backlogs().contains(segment.name()) && holds.hasReadBacklog(segment))
+                        .collect(Collectors.toMap(SegmentState::name, SegmentState::offset)));
     }
 
     @Override

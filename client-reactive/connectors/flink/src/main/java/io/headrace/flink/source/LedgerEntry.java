@@ -62,6 +62,10 @@ final class LedgerEntry {
     /** The first checkpoint that started after the reservation. */
     long targetCheckpoint = NO_CHECKPOINT;
 
+    /** Non-null while all readers hold back their watermarks for the segment's backlog. */
+    @Nullable
+    BacklogHold backlog;
+
     LedgerEntry(SegmentSplit split, Collection<String> predecessors) {
         this.split = split;
         this.predecessors = new HashSet<>(predecessors);

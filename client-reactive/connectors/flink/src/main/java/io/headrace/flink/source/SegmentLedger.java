@@ -4,6 +4,7 @@ package io.headrace.flink.source;
 import static io.headrace.flink.source.LedgerEntry.NOT_READY;
 import static io.headrace.flink.source.LedgerEntry.NO_READER;
 
+import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import io.headrace.flink.source.LedgerEntry.Phase;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,6 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  *       reset can undo it.
  *   <li>A successor can be assigned immediately to the reader that finished all its predecessors. Any other reader must
  *       wait until a completed checkpoint covers them. Otherwise, newer events could overtake the previous reader's
- *       events, which may still be in flight or be replayed if only that reader is reset. The wait is bounded because
- *       checkpointing may be disabled.
+ *       events, which may still be in flight or be replayed if only that reader is reset. If the job has no
+ *       such checkpoints, {@link SegmentGroups} keeps successors from changing readers instead.
  * </ol>
  *
  * <p>{@link HandoverPlanner} chooses the reader of a successor so that its events are not late.
@@ -55,6 +57,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentLedger {
     static final int ANY_READER = -2;
+
+    /** The time after which a segment stops waiting for a checkpoint, unless key order depends on it. */
+    static final long MAX_MOVE_WAIT_MILLIS = 60_000;
 
     /**
      * A successor segment.
@@ -66,6 +71,8 @@ final class SegmentLedger {
     private final Map<String, LedgerEntry> entries = new HashMap<>();
     private final Set<Integer> readers = new TreeSet<>();
     private final HandoverPlanner handovers = new HandoverPlanner(this, entries);
+    private final SegmentGroups groups = new SegmentGroups();
+    private HandoverPolicy policy = new HandoverPolicy(KeyOrder.BY_CHECKPOINT, true);
 
     /** Readers that have yet to register and may report segments. */
     private final Set<Integer> pendingReaders = new TreeSet<>();
@@ -75,6 +82,20 @@ final class SegmentLedger {
 
     HandoverPlanner handovers() {
         return handovers;
+    }
+
+    SegmentGroups groups() {
+        return groups;
+    }
+
+    /** Sets the policy, before the first assignment. */
+    void setPolicy(HandoverPolicy jobPolicy) {
+        policy = jobPolicy;
+    }
+
+    /** Returns whether all segments are known, which after a restore or a reset needs the reports of the readers. */
+    boolean hasAllReports() {
+        return pendingReaders.isEmpty();
     }
 
     /** Restores from a checkpoint. Assignment resumes once all readers have reported their restored segments. */
@@ -138,6 +159,7 @@ final class SegmentLedger {
                     successor.split().splitId(),
                     absent -> new LedgerEntry(successor.split(), successor.predecessors()));
         }
+        handovers.onSuccessorsFound(entry);
         pruneFinished();
     }
 
@@ -157,6 +179,11 @@ final class SegmentLedger {
                 .filter(entry -> entry.phase != Phase.UNASSIGNED || isReady(entry))
                 .map(entry -> entry.split.splitId())
                 .toList();
+    }
+
+    /** Returns the splits of all segments. */
+    List<SegmentSplit> splits() {
+        return entries.values().stream().map(entry -> entry.split).toList();
     }
 
     /** Returns all segments and their predecessors, including those that have yet to be discovered. */
@@ -318,11 +345,9 @@ final class SegmentLedger {
      * segments. Adjacent segments go to the same reader, so that most merges need no handover.
      *
      * @param parallelism the expected number of readers; those that hold no segments may register later
-     * @param handOverWaitMillis the maximum wait for a checkpoint
-     * @param mayMove whether the job allows a successor to move to another reader
      * @return the new assignments by reader
      */
-    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis, long handOverWaitMillis, boolean mayMove) {
+    Map<Integer, List<SegmentSplit>> assign(int parallelism, long nowMillis) {
         Map<Integer, List<SegmentSplit>> assigned = new LinkedHashMap<>();
         if (!pendingReaders.isEmpty() || readers.isEmpty()) {
             return assigned;
@@ -330,20 +355,23 @@ final class SegmentLedger {
         List<LedgerEntry> ready = new ArrayList<>();
         Map<Integer, Integer> loads = new TreeMap<>();
         readers.forEach(reader -> loads.put(reader, 0));
+        Set<Object> assignedUnits = new HashSet<>();
         for (LedgerEntry entry : entries.values()) {
-            if (entry.phase == Phase.ASSIGNED) {
+            if (entry.phase == Phase.ASSIGNED && assignedUnits.add(loadUnit(entry))) {
                 loads.merge(entry.reader, 1, Integer::sum);
             } else if (isReady(entry)) {
                 ready.add(entry);
             }
         }
-        int open = ready.size() + loads.values().stream().mapToInt(load -> load).sum();
+        int open = (int) Stream.concat(assignedUnits.stream(), ready.stream().map(this::loadUnit))
+                .distinct()
+                .count();
         int share = (open + parallelism - 1) / parallelism;
         ready.sort(Comparator.comparing((LedgerEntry entry) -> SegmentNames.stream(entry.split.splitId()))
                 .thenComparingDouble(entry -> entry.split.low())
                 .thenComparing(entry -> entry.split.splitId()));
         handovers.advanceWatermarks();
-        if (mayMove) {
+        if (policy.mayMove()) {
             handovers.reserve(ready, loads, open / parallelism);
         }
         int last = NO_READER;
@@ -351,24 +379,34 @@ final class SegmentLedger {
             if (entry.readyMillis == NOT_READY) {
                 entry.readyMillis = nowMillis;
             }
-            boolean isOverdue = nowMillis - entry.readyMillis >= handOverWaitMillis;
+            boolean isOverdue = nowMillis - entry.readyMillis >= MAX_MOVE_WAIT_MILLIS;
             int reader = eligibleReader(entry);
             LedgerEntry leader = handovers.leaderOf(entry);
             if (leader != null) {
-                reader = handovers.handOver(entry, leader.finisher, reader, loads, isOverdue);
-            } else if (isOverdue || reader == ANY_READER) {
+                reader = handovers.handOver(entry, leader, reader, loads, isOverdue);
+            } else if (reader == ANY_READER) {
                 reader = chooseReader(entry, loads, last, share);
             }
             if (reader != NO_READER) {
                 entry.phase = Phase.ASSIGNED;
                 entry.reader = reader;
                 entry.target = NO_READER;
-                loads.merge(reader, 1, Integer::sum);
+                if (policy.keyOrder() == KeyOrder.BY_SUBTASK) {
+                    groups.setReader(entry.split, reader);
+                }
+                if (assignedUnits.add(loadUnit(entry))) {
+                    loads.merge(reader, 1, Integer::sum);
+                }
                 assigned.computeIfAbsent(reader, absent -> new ArrayList<>()).add(entry.split);
                 last = reader;
             }
         }
         return assigned;
+    }
+
+    /** Returns what a segment counts as in the load of a reader. A group counts once, because it cannot be divided. */
+    private Object loadUnit(LedgerEntry entry) {
+        return policy.keyOrder() == KeyOrder.BY_SUBTASK ? groups.groupOf(entry.split) : entry;
     }
 
     boolean isReady(LedgerEntry entry) {
@@ -381,6 +419,14 @@ final class SegmentLedger {
 
     /** Returns the only reader that rule 7 allows for a segment, or {@link #ANY_READER} or {@link LedgerEntry#NO_READER}. */
     int eligibleReader(LedgerEntry entry) {
+        return switch (policy.keyOrder()) {
+            case BY_CHECKPOINT -> provisionalFinisher(entry);
+            case BY_SUBTASK -> groups.readerOf(entry.split);
+            case NONE -> ANY_READER;
+        };
+    }
+
+    private int provisionalFinisher(LedgerEntry entry) {
         int only = ANY_READER;
         for (String name : entry.predecessors) {
             LedgerEntry predecessor = entries.get(name);
@@ -411,11 +457,12 @@ final class SegmentLedger {
                 .orElse(NO_READER);
     }
 
-    /** Returns the segments that are blocked only on a checkpoint. */
+    /** Returns the segments that are blocked only on a checkpoint, or whose {@link BacklogHold} needs one. */
     Set<String> awaitingCheckpoint() {
         Set<String> waiting = new HashSet<>();
         entries.forEach((name, entry) -> {
-            if (isReady(entry) && (eligibleReader(entry) == NO_READER || handovers.isWatermarkHeldFor(entry))) {
+            if ((isReady(entry) && (eligibleReader(entry) == NO_READER || handovers.isWatermarkHeldFor(entry)))
+                    || (entry.backlog != null && entry.backlog.needsCheckpoint(entry.watermark))) {
                 waiting.add(name);
             }
         });

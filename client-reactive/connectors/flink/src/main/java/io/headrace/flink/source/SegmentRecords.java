@@ -13,6 +13,7 @@ final class SegmentRecords implements RecordsWithSplitIds<Event<byte[]>> {
     private @Nullable String segment;
     private final Iterator<Event<byte[]>> events;
     private final Set<String> finished;
+    private Runnable onProcessed = () -> {};
 
     private SegmentRecords(@Nullable String segment, List<Event<byte[]>> events, Set<String> finished) {
         this.segment = segment;
@@ -22,6 +23,13 @@ final class SegmentRecords implements RecordsWithSplitIds<Event<byte[]>> {
 
     static SegmentRecords none() {
         return new SegmentRecords(null, List.of(), Set.of());
+    }
+
+    /** Returns a batch without events that runs an action on the task thread, after all earlier events. */
+    static SegmentRecords running(Runnable action) {
+        SegmentRecords records = none();
+        records.onProcessed = action;
+        return records;
     }
 
     static SegmentRecords of(String segment, List<Event<byte[]>> events) {
@@ -47,5 +55,10 @@ final class SegmentRecords implements RecordsWithSplitIds<Event<byte[]>> {
     @Override
     public Set<String> finishedSplits() {
         return finished;
+    }
+
+    @Override
+    public void recycle() {
+        onProcessed.run();
     }
 }

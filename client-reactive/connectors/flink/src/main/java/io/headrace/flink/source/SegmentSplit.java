@@ -8,7 +8,7 @@ import org.apache.flink.api.connector.source.SourceSplit;
  * A segment to read from an offset, or a finished segment that the enumerator has not yet acknowledged.
  *
  * @param splitId the qualified segment name
- * @param low the lower bound of the segment's key range, or negative if unknown
+ * @param low the lower bound of the segment's key range
  * @param offset the byte offset of the next event
  * @param end the byte offset at which to stop, or {@link Long#MAX_VALUE} to read to the end of the segment
  * @param history the history of the stream that the offset belongs to; empty in the state of an older connector

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ObjLongConsumer;
 import org.apache.flink.connector.base.source.reader.RecordsWithSplitIds;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitReader;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitsAddition;
@@ -35,23 +36,31 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
     private final Counter truncatedBytes;
     private final Counter truncatedSegments;
     private final SourceBacklogTracker backlog;
+    private final ObjLongConsumer<String> onSkipped;
     private final SegmentReader<byte[]> reader;
     private final FetchHandoffQueue<SegmentEvent<byte[]>> incoming = new FetchHandoffQueue<>();
 
     /** The expected offset of the next event in each segment, barring truncation. */
     private final Map<String, SegmentSplit> splits = new HashMap<>();
 
+    /**
+     * Creates a reader without segments.
+     *
+     * @param onSkipped called on the task thread with a segment and the offset up to which deleted data was skipped
+     */
     SegmentSplitReader(
             HeadraceClient client,
             boolean failOnDataLoss,
             Counter truncatedBytes,
             Counter truncatedSegments,
-            SourceBacklogTracker backlog) {
+            SourceBacklogTracker backlog,
+            ObjLongConsumer<String> onSkipped) {
         this.client = client;
         this.failOnDataLoss = failOnDataLoss;
         this.truncatedBytes = truncatedBytes;
         this.truncatedSegments = truncatedSegments;
         this.backlog = backlog;
+        this.onSkipped = onSkipped;
         this.reader = client.segmentReader(Serializers.bytes(), ReaderOptions.defaults());
         reader.events().subscribe(incoming);
     }
@@ -136,7 +145,7 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
         SegmentSplit remaining = split.withOffset(startOffset).withHistory(OptionalLong.empty());
         splits.put(remaining.splitId(), remaining);
         read(remaining);
-        return SegmentRecords.none();
+        return SegmentRecords.running(() -> onSkipped.accept(remaining.splitId(), startOffset));
     }
 
     /** Fails if the stream of a deleted segment is gone too, since there is then no later data to skip to. */

@@ -18,6 +18,7 @@ final class SegmentState {
     private final String stream;
     private final long segment;
     private long offset;
+    private long skippedTo;
     private OptionalLong history;
 
     SegmentState(SegmentSplit split) {
@@ -30,6 +31,16 @@ final class SegmentState {
 
     SegmentSplit toSplit() {
         return split.withOffset(offset).withHistory(history);
+    }
+
+    /** Like {@link #toSplit}, but past skipped data. Not suited for checkpoints, because the offset may belong to another history. */
+    SegmentSplit unread() {
+        return split.withOffset(Math.max(offset, skippedTo));
+    }
+
+    /** Records that the data before an offset was deleted. */
+    void skipTo(long start) {
+        skippedTo = start;
     }
 
     String name() {

@@ -7,17 +7,16 @@ import io.headrace.client.StreamName;
 import io.headrace.client.TruncatedException;
 import io.headrace.connector.SharedClient;
 import io.headrace.flink.StartingPosition;
+import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
 import io.headrace.flink.source.SplitDiscoverer.DiscoveredStream;
 import io.headrace.flink.source.SplitDiscoverer.HistoryGap;
 import io.headrace.flink.source.SplitDiscoverer.SuccessorLookup;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,7 +41,8 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** The interval for checking timeouts and retrying failed lookups. */
     private static final long TICK_MILLIS = 250;
 
-    private static final Duration DEFAULT_HANDOVER_WAIT = Duration.ofMinutes(1);
+    /** The time after which another checkpoint is triggered if none has completed. */
+    private static final long TRIGGER_RETRY_MILLIS = 60_000;
 
     private final SplitEnumeratorContext<SegmentSplit> context;
     private final SourceSettings settings;
@@ -55,7 +55,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** A final segment ID of each sealed stream, by which a later stream of the same name is recognized. */
     private final SortedMap<String, Long> sealed = new TreeMap<>();
 
-    /** Segments that are still waiting after a checkpoint was triggered for them. */
+    /** The segments for which a checkpoint was triggered since the last one completed. */
     private final Set<String> triggeredFor = new HashSet<>();
 
     /** Maps each finished segment to its subtask, until that has been told that the successors are known. */
@@ -79,7 +79,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     /** Whether the starting position has been resolved. */
     private boolean isInitialized;
 
-    private boolean mayMoveSegments;
+    /** Whether assignment waits for the boundaries of the {@link SegmentGroups}. */
+    private boolean needsBoundaries;
+
+    private boolean isFetchingBoundaries;
     private boolean isDiscovering;
     private boolean isFetchingSuccessors;
 
@@ -87,6 +90,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private boolean isAssignmentScheduled;
 
     private long nextDiscoveryMillis;
+    private long triggerMillis;
     private volatile long unassigned;
     private volatile boolean isClosed;
     private @Nullable SharedClient client;
@@ -117,12 +121,10 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         client = shared;
         discoverer = new SplitDiscoverer(shared.client(), settings);
         checkpoints = new EarlyCheckpointTrigger(context);
-        Optional<String> obstacle = JobInspector.findHandoverObstacle(context);
-        mayMoveSegments = obstacle.isEmpty();
-        if (context.currentParallelism() > 1 && !isBoundedWithoutCheckpoints()) {
-            obstacle.ifPresent(
-                    reason -> LOG.warn("The successors of a segment stay with its subtask, because {}", reason));
-        }
+        HandoverPolicy policy = JobInspector.choosePolicy(context, settings);
+        ledger.setPolicy(policy);
+        needsBoundaries =
+                policy.keyOrder() == KeyOrder.BY_SUBTASK && settings.end() != null && context.currentParallelism() > 1;
         context.metricGroup().setUnassignedSplitsGauge(() -> unassigned);
         context.callAsync(() -> true, (tick, ignored) -> onTick(), 0, TICK_MILLIS);
     }
@@ -141,9 +143,11 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     private void requestWatermarks() {
         Set<String> streams = ledger.handovers().followedStreams(willFlush());
         if (!streams.isEmpty() && areSubtasksReachable()) {
+            WatermarkRequest request =
+                    new WatermarkRequest(streams, ledger.handovers().unreadBacklogs());
             ledger.readers().stream()
                     .filter(reportingSubtasks::add)
-                    .forEach(subtask -> context.sendEventToSourceReader(subtask, new WatermarkRequest(streams)));
+                    .forEach(subtask -> context.sendEventToSourceReader(subtask, request));
         }
     }
 
@@ -297,12 +301,40 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                 .forEach(stream -> LOG.info("Stream {} is sealed and fully read", stream));
     }
 
+    private void fetchBoundaries() {
+        SplitDiscoverer lookup = discoverer;
+        if (lookup == null || isFetchingBoundaries || !isInitialized || !ledger.hasAllReports()) {
+            return;
+        }
+        isFetchingBoundaries = true;
+        List<SegmentSplit> known = ledger.splits();
+        Map<String, Map<Long, Long>> endsCopy = Map.copyOf(ends);
+        context.callAsync(() -> lookup.findBoundaries(known, endsCopy), this::onBoundariesFetched);
+    }
+
+    private void onBoundariesFetched(@Nullable Map<String, Set<Double>> boundaries, @Nullable Throwable failure) {
+        isFetchingBoundaries = false;
+        if (isClosed) {
+            return;
+        }
+        if (boundaries == null) {
+            LOG.warn("Lookup of merged segments failed; will retry", failure);
+            return;
+        }
+        boundaries.forEach(ledger.groups()::divide);
+        needsBoundaries = false;
+        assign();
+    }
+
     private void assign() {
+        if (needsBoundaries) {
+            fetchBoundaries();
+            return;
+        }
         if (!areSubtasksReachable()) {
             return;
         }
-        Map<Integer, List<SegmentSplit>> assigned = ledger.assign(
-                context.currentParallelism(), nowMillis(), handOverWait().toMillis(), mayMoveSegments);
+        Map<Integer, List<SegmentSplit>> assigned = ledger.assign(context.currentParallelism(), nowMillis());
         if (!assigned.isEmpty()) {
             context.assignSplits(new SplitsAssignment<>(assigned));
         }
@@ -320,30 +352,25 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
     }
 
-    private boolean isBoundedWithoutCheckpoints() {
-        return settings.end() != null && checkpoints != null && checkpoints.isCheckpointingDisabled();
-    }
-
     /** Returns whether a checkpoint or the end of the input will flush the operators. */
     private boolean willFlush() {
         return settings.end() != null || (checkpoints != null && !checkpoints.isCheckpointingDisabled());
     }
 
-    private Duration handOverWait() {
-        return Objects.requireNonNullElse(
-                settings.handOverWait(), isBoundedWithoutCheckpoints() ? Duration.ZERO : DEFAULT_HANDOVER_WAIT);
-    }
-
-    /**
-     * Triggers at most one checkpoint per waiting segment. If it fails, the segment waits for the next periodic
-     * checkpoint.
-     */
     private void triggerCheckpoint() {
         Set<String> waiting = ledger.awaitingCheckpoint();
         triggeredFor.retainAll(waiting);
+        if (!triggeredFor.isEmpty() && nowMillis() - triggerMillis >= TRIGGER_RETRY_MILLIS) {
+            LOG.warn(
+                    "The handover of {} segment(s) is still waiting for a checkpoint, and holds back event time; check the"
+                            + " job's checkpoints and execution.checkpointing.min-pause",
+                    triggeredFor.size());
+            triggeredFor.clear();
+        }
         if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
             LOG.info("Triggered an early checkpoint for the handover of {} segment(s)", waiting.size());
             triggeredFor.addAll(waiting);
+            triggerMillis = nowMillis();
         }
     }
 
@@ -415,6 +442,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         } else if (event instanceof WatermarkReport report) {
             reportingSubtasks.remove(subtask);
             ledger.handovers().updateWatermarks(subtask, report.watermarks());
+            ledger.handovers().onBacklogsRead(subtask, report.readBacklogs());
             scheduleAssignment();
         } else if (event instanceof CheckpointPositionsEvent positions) {
             cuts.add(subtask, positions);
@@ -437,6 +465,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             release(cut);
         }
         ledger.complete(checkpoint);
+        triggeredFor.clear();
         // Defer assignment to the next tick: if the job is stopping with a savepoint, its subtasks are about to close.
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param streams the {@code scope/stream} names, or empty if a pattern is set
  * @param streamPattern a regular expression, or empty if streams are listed
  * @param end the stopping position, or null if unbounded
- * @param handOverWait null for the default, which depends on whether checkpointing is enabled
+ * @param keyOrder whether the events of a routing key must stay in order
  * @param retentionGroup the reader group to update at each checkpoint, or empty for none
  */
 public record SourceSettings(
@@ -26,7 +26,7 @@ public record SourceSettings(
         @Nullable StoppingPosition end,
         boolean failOnDataLoss,
         Duration discoveryInterval,
-        @Nullable Duration handOverWait,
+        boolean keyOrder,
         boolean watermarksFromWriters,
         String retentionGroup)
         implements Serializable {

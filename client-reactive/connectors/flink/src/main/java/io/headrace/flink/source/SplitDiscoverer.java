@@ -13,6 +13,7 @@ import io.headrace.client.StreamCut;
 import io.headrace.client.StreamIdentity;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamSegment;
+import io.headrace.client.TruncatedException;
 import io.headrace.client.spi.ReadFrontier;
 import io.headrace.client.spi.Successor;
 import io.headrace.codecs.name.SegmentName;
@@ -25,12 +26,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -195,12 +199,18 @@ final class SplitDiscoverer {
     /** Returns the lower bound of each segment's key range. */
     private Map<Long, Double> keyRangeStarts(StreamName stream, Set<Long> segments) {
         Map<Long, Double> lows = new HashMap<>();
-        segments.stream().map(SegmentName::epochOf).distinct().forEach(epoch -> {
-            for (StreamSegment segment : administration.segments(stream, epoch).blockingGet()) {
-                lows.put(segment.id(), segment.low());
-            }
-        });
+        segments(stream, segments).forEach(segment -> lows.put(segment.id(), segment.low()));
         return lows;
+    }
+
+    /** Returns the segments of the epochs in which the given ones were created. */
+    private List<StreamSegment> segments(StreamName stream, Set<Long> ids) {
+        return ids.stream()
+                .map(SegmentName::epochOf)
+                .distinct()
+                .flatMap(epoch -> administration.segments(stream, epoch).blockingGet().stream())
+                .distinct()
+                .toList();
     }
 
     private static SegmentSplit split(String stream, long id, double low, ReadFrontier frontier) {
@@ -239,6 +249,56 @@ final class SplitDiscoverer {
                             .collect(Collectors.toSet()));
         });
         return new SuccessorLookup(successorSplits, currentSegments);
+    }
+
+    /**
+     * Finds the positions in the key space that none of a bounded source's remaining segments crosses.
+     *
+     * @param known the segments that precede all remaining ones
+     * @return the positions by stream
+     */
+    Map<String, Set<Double>> findBoundaries(Collection<SegmentSplit> known, Map<String, Map<Long, Long>> ends) {
+        Map<String, Set<Double>> boundaries = new HashMap<>();
+        known.stream()
+                .collect(Collectors.groupingBy(split -> SegmentNames.stream(split.splitId())))
+                .forEach((stream, splits) -> boundaries.put(
+                        stream, findBoundaries(StreamName.of(stream), splits, ends.getOrDefault(stream, Map.of()))));
+        return boundaries;
+    }
+
+    private Set<Double> findBoundaries(StreamName stream, List<SegmentSplit> known, Map<Long, Long> ends) {
+        NavigableSet<Double> boundaries = new TreeSet<>();
+        Set<Long> visited = new HashSet<>();
+        for (SegmentSplit split : known) {
+            boundaries.add(split.low());
+            visited.add(SegmentNames.id(split.splitId()));
+        }
+        boundaries.remove(0.0);
+        int lastEpoch =
+                ends.keySet().stream().mapToInt(SegmentName::epochOf).max().orElse(Integer.MAX_VALUE);
+        try {
+            // The known segments overlap if the position is in the middle of a scaling.
+            List<StreamSegment> found = segments(stream, visited).stream()
+                    .filter(segment -> visited.contains(segment.id()))
+                    .toList();
+            while (!found.isEmpty() && !boundaries.isEmpty()) {
+                found.forEach(segment -> boundaries
+                        .subSet(segment.low(), false, segment.high(), false)
+                        .clear());
+                List<Long> sealed = found.stream()
+                        .map(StreamSegment::id)
+                        .filter(id -> !ends.containsKey(id))
+                        .toList();
+                found = fetchSuccessors(stream, sealed).values().stream()
+                        .flatMap(List::stream)
+                        .map(Successor::segment)
+                        .filter(segment -> SegmentName.epochOf(segment.id()) <= lastEpoch && visited.add(segment.id()))
+                        .toList();
+            }
+            return Set.copyOf(boundaries);
+        } catch (TruncatedException | NotFoundException e) {
+            return Set.of(); // reading reports the loss
+        }
     }
 
     /**

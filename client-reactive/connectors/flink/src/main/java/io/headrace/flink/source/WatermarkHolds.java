@@ -39,6 +39,7 @@ final class WatermarkHolds {
         private boolean isQuiet = true;
         private @Nullable CompletableFuture<Boolean> isFullyRead;
         private long lookupNanos;
+        private @Nullable CompletableFuture<Long> backlogEnd;
 
         boolean isIdle() {
             return isFullyRead != null && isFullyRead.getNow(false);
@@ -47,7 +48,7 @@ final class WatermarkHolds {
 
     private record Finished(SegmentSplit split, long millis) {}
 
-    private final Function<SegmentSplit, Single<Boolean>> isFullyRead;
+    private final Function<SegmentSplit, Single<Long>> unreadBytes;
     private final Runnable wakeUp;
     private final Map<String, Activity> activities = new HashMap<>();
     private final Map<String, Finished> finished = new HashMap<>();
@@ -59,11 +60,11 @@ final class WatermarkHolds {
     /**
      * Creates the holds of a subtask that is starting.
      *
-     * @param isFullyRead asks the server whether a position is at the end of its segment
+     * @param unreadBytes asks the server for the number of bytes after a position
      * @param wakeUp called on any thread when a {@link #check} is due
      */
-    WatermarkHolds(Function<SegmentSplit, Single<Boolean>> isFullyRead, Runnable wakeUp) {
-        this.isFullyRead = isFullyRead;
+    WatermarkHolds(Function<SegmentSplit, Single<Long>> unreadBytes, Runnable wakeUp) {
+        this.unreadBytes = unreadBytes;
         this.wakeUp = wakeUp;
     }
 
@@ -90,6 +91,21 @@ final class WatermarkHolds {
         return new SegmentWatermark(
                 Math.max(outputs.watermarkOf(segment.name()).millis(), outputs.subtaskWatermark()),
                 activity != null && activity.offset == segment.offset() && activity.isIdle());
+    }
+
+    /** Returns whether an open segment has been read as far as it had been written at the first call. */
+    boolean hasReadBacklog(SegmentState segment) {
+        Activity activity = Objects.requireNonNull(activities.get(segment.name()));
+        SegmentSplit position = segment.unread();
+        if (activity.backlogEnd == null || activity.backlogEnd.isCompletedExceptionally()) {
+            activity.backlogEnd = unreadBytes
+                    .apply(position)
+                    .map(bytes -> position.offset() + bytes)
+                    .toCompletionStage()
+                    .toCompletableFuture();
+        }
+        return position.offset()
+                >= activity.backlogEnd.exceptionally(failure -> Long.MAX_VALUE).getNow(Long.MAX_VALUE);
     }
 
     void onFinished(SegmentSplit split, long millis) {
@@ -136,8 +152,9 @@ final class WatermarkHolds {
         } else if (lookup == null
                 || (lookup.isDone() && !activity.isIdle() && System.nanoTime() - activity.lookupNanos > RETRY_NANOS)) {
             activity.lookupNanos = System.nanoTime();
-            activity.isFullyRead = isFullyRead
-                    .apply(segment.toSplit())
+            activity.isFullyRead = unreadBytes
+                    .apply(segment.unread())
+                    .map(bytes -> bytes == 0)
                     .onErrorReturnItem(false)
                     .toCompletionStage()
                     .toCompletableFuture();

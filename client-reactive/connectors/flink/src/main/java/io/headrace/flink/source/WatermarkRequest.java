@@ -4,11 +4,17 @@ package io.headrace.flink.source;
 import java.util.Set;
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** Sent by the enumerator to ask for the {@link WatermarkReport} of a subtask's segments in some streams. */
-record WatermarkRequest(Set<String> streams) implements SourceEvent {
+/**
+ * Sent by the enumerator to ask for a {@link WatermarkReport}.
+ *
+ * @param streams the streams whose segments the subtask should report
+ * @param backlogs the segments for which a {@link BacklogHold} awaits the end of the backlog
+ */
+record WatermarkRequest(Set<String> streams, Set<String> backlogs) implements SourceEvent {
     private static final long serialVersionUID = 1L;
 
     WatermarkRequest {
         streams = Set.copyOf(streams);
+        backlogs = Set.copyOf(backlogs);
     }
 }

@@ -120,6 +120,7 @@ sealed class StreamTableSource implements ScanTableSource, SupportsReadingMetada
                 .streamPattern(options.get(TableOptions.STREAM_PATTERN))
                 .startingAt(start())
                 .failOnDataLoss(options.get(TableOptions.TRUNCATED) == TableOptions.TruncationPolicy.FAIL)
+                .keyOrder(options.get(TableOptions.KEY_ORDER))
                 .watermarksFromWriters(hasSourceWatermark)
                 .retentionGroup(options.get(TableOptions.RETENTION_GROUP))
                 .deserializer(new RowDeserializer(
@@ -127,7 +128,6 @@ sealed class StreamTableSource implements ScanTableSource, SupportsReadingMetada
                         metadata,
                         context.createTypeInformation(producedType)));
         options.getOptional(TableOptions.DISCOVERY_INTERVAL).ifPresent(source::discoveryInterval);
-        options.getOptional(TableOptions.HANDOVER_WAIT).ifPresent(source::handOverWait);
         if (options.get(TableOptions.BOUNDED_MODE) != TableOptions.BoundedMode.UNBOUNDED) {
             source.boundedBy(end());
         }

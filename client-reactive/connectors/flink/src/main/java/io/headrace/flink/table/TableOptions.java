@@ -76,11 +76,10 @@ final class TableOptions {
             .noDefaultValue()
             .withDescription("Interval for discovering new streams that match the pattern and sealed streams"
                     + " that were recreated. 0 disables discovery.");
-    static final ConfigOption<Duration> HANDOVER_WAIT = key("scan.hand-over-wait")
-            .durationType()
-            .noDefaultValue()
-            .withDescription(
-                    "Maximum time that a successor segment waits for the checkpoint that preserves per-key order.");
+    static final ConfigOption<Boolean> KEY_ORDER = key("scan.key-order")
+            .booleanType()
+            .defaultValue(true)
+            .withDescription("Whether the rows of a routing key must stay in order when segments merge.");
     static final ConfigOption<Boolean> PER_SEGMENT_WATERMARKS = key("scan.per-segment-watermarks")
             .booleanType()
             .defaultValue(true)
@@ -131,7 +130,7 @@ final class TableOptions {
             BOUNDED_CUTS,
             BOUNDED_MILLIS,
             DISCOVERY_INTERVAL,
-            HANDOVER_WAIT,
+            KEY_ORDER,
             PER_SEGMENT_WATERMARKS,
             TRUNCATED,
             RETENTION_GROUP,

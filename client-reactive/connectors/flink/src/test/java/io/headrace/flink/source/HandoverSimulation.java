@@ -3,6 +3,7 @@ package io.headrace.flink.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -28,8 +29,8 @@ import org.apache.flink.util.function.ThrowingRunnable;
 
 /**
  * A randomized simulation of event time across handovers, with the real ledger and Flink's own merging of channels. Events are
- * written in time order while the stream scales, and every message, event and watermark can be delayed. Some keys have no
- * events, so their segments become idle.
+ * written in time order while the stream scales, and every message, event and watermark can be delayed. Some keys have events
+ * only while their segment waits for a checkpoint, so their segments become idle.
  */
 final class HandoverSimulation {
 
@@ -48,13 +49,25 @@ final class HandoverSimulation {
         final List<Event> events = new ArrayList<>();
         final List<Segment> predecessors = new ArrayList<>();
         int offset;
+        int backlogEnd = Integer.MAX_VALUE;
         long watermark = Long.MIN_VALUE;
         boolean isIdle;
+
+        /** Whether the segment waits for a checkpoint, and the readers have received their holds for it. */
+        boolean isWaiting;
+
+        /** Whether Flink may ignore the segment although it is not idle, because its reader has not caught up. */
+        boolean isBehind;
 
         Segment(String name, int low, int high) {
             this.name = name;
             this.low = low;
             this.high = high;
+        }
+
+        boolean hasReadBacklog() {
+            backlogEnd = Math.min(backlogEnd, events.size());
+            return offset >= backlogEnd;
         }
 
         SegmentSplit split() {
@@ -102,6 +115,7 @@ final class HandoverSimulation {
                 });
             } else if (hotCells.stream().noneMatch(cell -> segment.low <= cell && cell < segment.high)) {
                 segment.isIdle = true;
+                segment.isBehind = false;
             }
             combine();
         }
@@ -131,11 +145,13 @@ final class HandoverSimulation {
 
     private final Random random;
     private final boolean hasAlignment;
-    private final boolean mayMove;
+    private final boolean isMostlyIdle;
+    private final int minPauseSteps;
     private final List<Integer> hotCells;
     private final SegmentLedger ledger = new SegmentLedger();
     private final Map<String, Segment> segments = new LinkedHashMap<>();
     private final List<Segment> current = new ArrayList<>();
+    private final Set<String> announced = new HashSet<>();
     private final List<Reader> readers = new ArrayList<>();
     private final StatusWatermarkValve valve;
     private final Downstream downstream = new Downstream();
@@ -145,15 +161,25 @@ final class HandoverSimulation {
     private long received;
     private long checkpoint;
     private int pendingBarriers;
+    private int step;
+    private int nextCheckpointStep;
 
     HandoverSimulation(long seed) {
         random = new Random(seed);
         hasAlignment = random.nextBoolean();
-        hotCells = random.ints(2 + random.nextInt(CELLS), 0, CELLS).boxed().toList();
-        mayMove = random.nextInt(4) > 0;
-        int parallelism = 2 + random.nextInt(4);
+        isMostlyIdle = random.nextBoolean();
+        hotCells = random.ints(isMostlyIdle ? 1 : 2 + random.nextInt(CELLS), 0, CELLS)
+                .boxed()
+                .toList();
+        minPauseSteps = isMostlyIdle ? random.nextInt(4) * 300 : 0;
+        KeyOrder order = random.nextInt(8) == 0 ? KeyOrder.BY_SUBTASK : KeyOrder.BY_CHECKPOINT;
+        ledger.setPolicy(new HandoverPolicy(order, order == KeyOrder.BY_CHECKPOINT && random.nextInt(4) > 0));
+        int parallelism = (isMostlyIdle ? 5 : 2) + random.nextInt(4);
         valve = new StatusWatermarkValve(parallelism);
-        create(0, 0, CELLS, List.of());
+        int width = isMostlyIdle ? 1 : CELLS;
+        for (int low = 0; low < CELLS; low += width) {
+            create(current.size(), low, low + width, List.of());
+        }
         ledger.addInitialSegments(current.stream().map(Segment::split).toList());
         for (int i = 0; i < parallelism; i++) {
             readers.add(new Reader(i));
@@ -166,21 +192,23 @@ final class HandoverSimulation {
 
     /** Fails if an event is late, out of order for its key, or never read. */
     void run() throws Exception {
-        int writingInterval = 5 << random.nextInt(3);
-        int scalingInterval = 20 << random.nextInt(5);
+        int writingSteps = isMostlyIdle ? 5 * WRITING_STEPS : WRITING_STEPS;
+        int writingInterval = (isMostlyIdle ? 40 : 5) << random.nextInt(3);
+        int scalingInterval = (isMostlyIdle ? 100 : 20) << random.nextInt(isMostlyIdle ? 3 : 5);
         // Unequal speeds let one subtask or channel fall far behind.
-        int[] delays =
-                random.ints(4L * readers.size(), 0, 4).map(power -> 1 << power).toArray();
-        for (int step = 0; step < WRITING_STEPS || received < written; step++) {
+        int[] delays = random.ints(4L * readers.size(), 0, isMostlyIdle ? 2 : 4)
+                .map(power -> 1 << power)
+                .toArray();
+        for (; step < writingSteps || received < written; step++) {
             assertThat(step).as("steps until all events are read").isLessThan(MAX_STEPS);
-            if (step < WRITING_STEPS && step % writingInterval == 0) {
+            if (step < writingSteps && step % writingInterval == 0) {
                 write();
             }
-            if (step == WRITING_STEPS) {
+            if (step == writingSteps) {
                 // Otherwise alignment would wait for further events.
                 current.clear();
             }
-            if (step < WRITING_STEPS && random.nextInt(scalingInterval) == 0) {
+            if (step < writingSteps && random.nextInt(scalingInterval) == 0) {
                 scale();
             }
             int action = random.nextInt(delays.length);
@@ -206,7 +234,23 @@ final class HandoverSimulation {
     }
 
     private void write() {
-        Event event = new Event(hotCells.get(random.nextInt(hotCells.size())), ++written);
+        write(hotCells.get(random.nextInt(hotCells.size())));
+        for (Segment segment : current) {
+            if (segment.isWaiting && !mayBeBehind(segment) && random.nextBoolean()) {
+                write(segment.low);
+                segment.isBehind = true;
+            }
+        }
+    }
+
+    /** Flink allows the events of a reader to be late until it has caught up after being idle. */
+    private static boolean mayBeBehind(Segment segment) {
+        return segment.predecessors.stream()
+                .anyMatch(before -> !before.isIdle && (before.isBehind || mayBeBehind(before)));
+    }
+
+    private void write(int cell) {
+        Event event = new Event(cell, ++written);
         current.stream()
                 .filter(segment -> segment.low <= event.cell && event.cell < segment.high)
                 .forEach(segment -> segment.events.add(event));
@@ -267,25 +311,38 @@ final class HandoverSimulation {
             ledger.setCurrentSegments(
                     Map.of("s/a", current.stream().map(segment -> segment.name).collect(Collectors.toSet())));
         }
-        ledger.assign(readers.size(), 0, Long.MAX_VALUE, mayMove).forEach((index, splits) -> {
+        ledger.assign(readers.size(), 0).forEach((index, splits) -> {
+            splits.forEach(split -> segments.get(split.splitId()).isWaiting = false);
             Reader reader = readers.get(index);
             reader.inbox.add(() -> splits.forEach(split -> reader.open.add(segments.get(split.splitId()))));
         });
         ledger.handovers().holds(true).forEach((index, hold) -> sendHold(readers.get(index), hold));
+        ledger.awaitingCheckpoint().stream().filter(announced::add).forEach(this::markWaitingOnceHeld);
         if (!ledger.handovers().followedStreams(true).isEmpty()) {
             readers.stream()
                     .filter(reader -> reader.inbox.isEmpty() && reader.outbox.isEmpty())
                     .forEach(this::requestWatermarks);
         }
-        if (pendingBarriers == 0 && !ledger.awaitingCheckpoint().isEmpty()) {
+        if (pendingBarriers == 0
+                && step >= nextCheckpointStep
+                && !ledger.awaitingCheckpoint().isEmpty()) {
             ledger.checkpoint(++checkpoint);
             pendingBarriers = readers.size();
             readers.forEach(reader -> reader.inbox.add(() -> reader.channel.add(() -> {
                 if (--pendingBarriers == 0) {
                     ledger.complete(checkpoint);
+                    nextCheckpointStep = step + minPauseSteps;
                 }
             })));
         }
+    }
+
+    private void markWaitingOnceHeld(String name) {
+        Set<Reader> uninformed = new HashSet<>(readers);
+        readers.forEach(reader -> reader.inbox.add(() -> {
+            uninformed.remove(reader);
+            segments.get(name).isWaiting = uninformed.isEmpty() && ledger.isUnassigned(name);
+        }));
     }
 
     private void sendHold(Reader reader, WatermarkHold hold) {
@@ -303,10 +360,17 @@ final class HandoverSimulation {
     }
 
     private void requestWatermarks(Reader reader) {
+        Set<String> backlogs = ledger.handovers().unreadBacklogs();
         reader.inbox.add(() -> {
             Map<String, SegmentWatermark> report =
                     reader.open.stream().collect(Collectors.toMap(segment -> segment.name, reader::watermarkOf));
-            reader.outbox.add(() -> ledger.handovers().updateWatermarks(reader.index, report));
+            Map<String, Long> read = reader.open.stream()
+                    .filter(segment -> backlogs.contains(segment.name) && segment.hasReadBacklog())
+                    .collect(Collectors.toMap(segment -> segment.name, segment -> (long) segment.offset));
+            reader.outbox.add(() -> {
+                ledger.handovers().updateWatermarks(reader.index, report);
+                ledger.handovers().onBacklogsRead(reader.index, read);
+            });
         });
     }
 

@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
+import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import io.headrace.flink.source.SegmentLedger.SuccessorSplit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -102,6 +103,7 @@ final class SegmentLedgerSimulation {
 
     private final Random random;
     private final FailureMode failureMode;
+    private final KeyOrder keyOrder;
     private final Set<Rule> disabledRules;
 
     private final Map<String, Set<Integer>> cells = new LinkedHashMap<>();
@@ -127,9 +129,10 @@ final class SegmentLedgerSimulation {
     private int failureCount;
     private boolean isOutOfOrder;
 
-    SegmentLedgerSimulation(long seed, FailureMode failureMode, Set<Rule> disabledRules) {
+    SegmentLedgerSimulation(long seed, FailureMode failureMode, KeyOrder keyOrder, Set<Rule> disabledRules) {
         this.random = new Random(seed);
         this.failureMode = failureMode;
+        this.keyOrder = keyOrder;
         this.disabledRules = disabledRules;
         scaleRandomly();
         int parallelism = 1 + random.nextInt(3);
@@ -193,7 +196,7 @@ final class SegmentLedgerSimulation {
     }
 
     private static SegmentSplit split(String name, long offset, boolean isFinished) {
-        return new SegmentSplit(name, -1, offset, Long.MAX_VALUE, isFinished);
+        return new SegmentSplit(name, 0, offset, Long.MAX_VALUE, isFinished);
     }
 
     Outcome run() {
@@ -339,7 +342,10 @@ final class SegmentLedgerSimulation {
     }
 
     private void assign(long now) {
-        ledger.assign(readers.size(), now, disabledRules.contains(Rule.WAIT_FOR_CHECKPOINT) ? 0 : Long.MAX_VALUE, true)
+        ledger.setPolicy(new HandoverPolicy(
+                disabledRules.contains(Rule.WAIT_FOR_CHECKPOINT) ? KeyOrder.NONE : keyOrder,
+                keyOrder != KeyOrder.BY_SUBTASK));
+        ledger.assign(readers.size(), now)
                 .forEach((reader, splits) -> splits.forEach(split -> {
                     assignments
                             .lastEntry()

@@ -3,6 +3,7 @@ package io.headrace.flink.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import io.headrace.flink.source.SegmentLedgerSimulation.FailureMode;
 import io.headrace.flink.source.SegmentLedgerSimulation.Outcome;
 import io.headrace.flink.source.SegmentLedgerSimulation.Rule;
@@ -25,17 +26,17 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class SegmentLedgerTest {
     private static final int RUNS = 1500;
-    private static final long WAIT = 60_000;
+    private static final long WAIT = SegmentLedger.MAX_MOVE_WAIT_MILLIS;
 
     @ParameterizedTest
     @EnumSource
     @Seeded
     void readsExactlyOnceInOrder(FailureMode failures) {
-        Seeds.run(
-                100,
-                RUNS,
-                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of()).run())
-                        .isEqualTo(Outcome.CORRECT));
+        Seeds.run(100, RUNS, seed -> {
+            KeyOrder order = Math.floorMod(seed, 4) == 0 ? KeyOrder.BY_SUBTASK : KeyOrder.BY_CHECKPOINT;
+            assertThat(new SegmentLedgerSimulation(seed, failures, order, Set.of()).run())
+                    .isEqualTo(Outcome.CORRECT);
+        });
     }
 
     @ParameterizedTest
@@ -51,7 +52,8 @@ final class SegmentLedgerTest {
     void failsWhenAnyRuleIsDisabled(Rule disabled, FailureMode failures) {
         Seeds.assertAnyFails(
                 RUNS,
-                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, Set.of(disabled)).run())
+                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, KeyOrder.BY_CHECKPOINT, Set.of(disabled))
+                                .run())
                         .isEqualTo(Outcome.CORRECT));
     }
 
@@ -66,7 +68,7 @@ final class SegmentLedgerTest {
         SegmentLedger ledger = reading(1, 2);
         report(ledger, 0, 10, true);
         finish(ledger, 0, List.of(1), List.of(0));
-        ledger.assign(2, 0, WAIT, true);
+        ledger.assign(2, 0);
         String successor = split(1).splitId();
 
         ledger.handovers().updateWatermarks(0, Map.of(successor, new SegmentWatermark(10, false)));
@@ -77,7 +79,7 @@ final class SegmentLedgerTest {
                         new SegmentLedger.SuccessorSplit(split(2), List.of(successor)),
                         new SegmentLedger.SuccessorSplit(split(3), List.of(successor))));
 
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
+        assertThat(ledger.assign(2, 0)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
     }
 
     @Test
@@ -87,13 +89,11 @@ final class SegmentLedgerTest {
                 .mapToObj(i -> new SegmentSplit("s/a/" + i + ".#epoch.0", i / 10.0, 0, Long.MAX_VALUE, false))
                 .toList());
         ledger.register(0, Set.of());
-        assertThat(ledger.assign(4, 0, 0, true).get(0))
-                .extracting(SegmentSplit::low)
-                .containsExactly(0.0, 0.1, 0.2);
+        assertThat(ledger.assign(4, 0).get(0)).extracting(SegmentSplit::low).containsExactly(0.0, 0.1, 0.2);
         ledger.register(1, Set.of());
         ledger.register(2, Set.of());
         ledger.register(3, Set.of());
-        var rest = ledger.assign(4, 0, 0, true);
+        var rest = ledger.assign(4, 0);
         assertThat(rest.keySet()).containsExactly(1, 2, 3);
         assertThat(rest.get(1)).extracting(SegmentSplit::low).containsExactly(0.3, 0.4, 0.5);
     }
@@ -108,7 +108,7 @@ final class SegmentLedgerTest {
         ledger.addInitialSegments(
                 IntStream.range(0, segments).mapToObj(i -> split(i)).toList());
         IntStream.range(0, readers).forEach(reader -> ledger.register(reader, Set.of()));
-        ledger.assign(readers, 0, WAIT, true);
+        ledger.assign(readers, 0);
         return ledger;
     }
 
@@ -147,16 +147,16 @@ final class SegmentLedgerTest {
         report(ledger, 0, 10, false);
         finish(ledger, 0, List.of(2), List.of(0, 1));
         report(ledger, 1, 20, false);
-        ledger.assign(2, 0, WAIT, true);
+        ledger.assign(2, 0);
         assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L));
         assertThat(ledger.handovers().followedStreams(false)).containsExactly("s/a");
 
         report(ledger, 1, 30, true);
         finish(ledger, 1, List.of(2), List.of(0, 1));
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEmpty();
+        assertThat(ledger.assign(2, 0)).isEmpty();
         assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L, 1, 20L));
         checkpoint(ledger, 1);
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2))));
+        assertThat(ledger.assign(2, 0)).isEqualTo(Map.of(0, List.of(split(2))));
         assertThat(holds(ledger)).isEmpty();
     }
 
@@ -174,7 +174,7 @@ final class SegmentLedgerTest {
                         List.of(split(0).splitId(), "s/a/3.#epoch.1"))));
         ledger.setCurrentSegments(Map.of("s/a", Set.of("s/a/4.#epoch.2", split(2).splitId())));
 
-        ledger.assign(3, 0, WAIT, true);
+        ledger.assign(3, 0);
 
         assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L));
     }
@@ -199,14 +199,14 @@ final class SegmentLedgerTest {
         report(ledger, 0, 10, false);
         finish(ledger, 0, List.of(1, 2), List.of(0));
         ledger.checkpoint(1);
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(1))));
+        assertThat(ledger.assign(2, 0)).isEqualTo(Map.of(0, List.of(split(1))));
         assertThat(holds(ledger)).isEqualTo(Map.of(0, 10L, 1, 10L));
 
         ledger.complete(1);
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEmpty();
+        assertThat(ledger.assign(2, 0)).isEmpty();
         assertThat(ledger.awaitingCheckpoint()).containsExactly(split(2).splitId());
         checkpoint(ledger, 2);
-        assertThat(ledger.assign(2, 0, WAIT, true)).isEqualTo(Map.of(1, List.of(split(2))));
+        assertThat(ledger.assign(2, 0)).isEqualTo(Map.of(1, List.of(split(2))));
     }
 
     @Test
@@ -214,11 +214,11 @@ final class SegmentLedgerTest {
         for (boolean isOverdue : List.of(true, false)) {
             SegmentLedger ledger = reading(1, 2);
             finish(ledger, 0, List.of(1, 2), List.of(0));
-            ledger.assign(2, 0, WAIT, true);
+            ledger.assign(2, 0);
             if (!isOverdue) {
                 ledger.finish(0, split(1).splitId(), 1);
             }
-            assertThat(ledger.assign(2, isOverdue ? WAIT : 0, WAIT, true)).isEqualTo(Map.of(0, List.of(split(2))));
+            assertThat(ledger.assign(2, isOverdue ? WAIT : 0)).isEqualTo(Map.of(0, List.of(split(2))));
         }
     }
 
@@ -230,8 +230,108 @@ final class SegmentLedgerTest {
         finish(ledger, 1, List.of(), List.of());
         report(ledger, 0, 10, isIdle);
         finish(ledger, 0, List.of(2, 3), List.of(0));
+        ledger.setPolicy(new HandoverPolicy(KeyOrder.BY_CHECKPOINT, mayMove));
 
-        assertThat(ledger.assign(2, 0, WAIT, mayMove)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
+        assertThat(ledger.assign(2, 0)).isEqualTo(Map.of(0, List.of(split(2), split(3))));
+    }
+
+    @Test
+    void waitsIndefinitelyForCheckpointAfterMerge() {
+        SegmentLedger ledger = reading(2, 2);
+        finish(ledger, 0, List.of(2), List.of(0, 1));
+        finish(ledger, 1, List.of(2), List.of(0, 1));
+
+        assertThat(ledger.assign(2, 0)).isEmpty();
+        assertThat(ledger.assign(2, 1_000 * WAIT)).isEmpty();
+        ledger.setPolicy(new HandoverPolicy(KeyOrder.NONE, true));
+        assertThat(ledger.assign(2, 1_000 * WAIT).values()).containsExactly(List.of(split(2)));
+    }
+
+    /** Returns a ledger in which reader 1 has received segment 3 after a merge of idle segments, and reader 2 is active. */
+    private static SegmentLedger afterIdleMerge() {
+        SegmentLedger ledger = reading(3, 3);
+        report(ledger, 0, 10, true);
+        report(ledger, 1, 11, true);
+        report(ledger, 2, 50, false);
+        finish(ledger, 0, List.of(3), List.of(0, 1));
+        finish(ledger, 1, List.of(3), List.of(0, 1));
+        assertThat(ledger.assign(3, 0)).isEmpty();
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(Long.MIN_VALUE);
+        checkpoint(ledger, 1);
+        assertThat(ledger.assign(3, 0)).isEqualTo(Map.of(1, List.of(split(3))));
+        return ledger;
+    }
+
+    private static long limitOfActiveReader(SegmentLedger ledger) {
+        return ledger.handovers().holds(true).get(2).millis();
+    }
+
+    @Test
+    void holdsAllReadersUntilCheckpointCoversBacklogOfIdleMerge() {
+        SegmentLedger ledger = afterIdleMerge();
+        String merged = split(3).splitId();
+        assertThat(ledger.handovers().unreadBacklogs()).containsExactly(merged);
+
+        ledger.handovers().updateWatermarks(1, Map.of(merged, new SegmentWatermark(40, false)));
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
+        assertThat(ledger.awaitingCheckpoint()).containsExactly(merged);
+        ledger.checkpoint(2);
+        ledger.handovers().onBacklogsRead(1, Map.of(merged, 100L));
+        ledger.complete(2);
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(40);
+
+        checkpoint(ledger, 3);
+        assertThat(ledger.handovers().holds(true).values()).containsOnly(WatermarkHold.NONE);
+        assertThat(ledger.awaitingCheckpoint()).isEmpty();
+    }
+
+    @Test
+    void needsNoSecondCheckpointAfterIdleMergeWithoutBacklog() {
+        SegmentLedger ledger = afterIdleMerge();
+
+        ledger.handovers().onBacklogsRead(1, Map.of(split(3).splitId(), 0L));
+
+        assertThat(ledger.handovers().holds(true).values()).containsOnly(WatermarkHold.NONE);
+    }
+
+    @Test
+    void passesHoldForUnreadBacklogToSuccessors() {
+        SegmentLedger ledger = afterIdleMerge();
+        String merged = split(3).splitId();
+
+        ledger.finish(1, merged, 100);
+        ledger.setSuccessors(merged, List.of(new SegmentLedger.SuccessorSplit(split(4), List.of(merged))));
+        assertThat(ledger.assign(3, 0)).isEqualTo(Map.of(1, List.of(split(4))));
+        checkpoint(ledger, 2);
+
+        assertThat(ledger.handovers().unreadBacklogs()).containsExactly(split(4).splitId());
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
+    }
+
+    @Test
+    void raisesReservedReaderToItsHoldDespiteBacklog() {
+        SegmentLedger ledger = afterIdleMerge();
+        finish(ledger, 2, List.of(4, 5), List.of(2));
+
+        assertThat(ledger.assign(3, 0)).isEqualTo(Map.of(2, List.of(split(4))));
+
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 50L, 2, 11L));
+    }
+
+    @Test
+    void keepsGroupWithItsReaderAndBalancesGroups() {
+        SegmentLedger ledger = new SegmentLedger();
+        ledger.setPolicy(new HandoverPolicy(KeyOrder.BY_SUBTASK, false));
+        ledger.groups().divide("s/a", Set.of(0.1, 0.2));
+        ledger.addInitialSegments(IntStream.range(0, 9).mapToObj(i -> split(i)).toList());
+        IntStream.range(0, 4).forEach(reader -> ledger.register(reader, Set.of()));
+        List<SegmentSplit> last = IntStream.range(2, 9).mapToObj(i -> split(i)).toList();
+
+        assertThat(ledger.assign(4, 0)).isEqualTo(Map.of(0, List.of(split(0)), 1, List.of(split(1)), 2, last));
+
+        ledger.reset(2, last);
+        ledger.register(2, List.of());
+        assertThat(ledger.assign(4, 0)).isEqualTo(Map.of(2, last));
     }
 
     @Test
@@ -240,11 +340,11 @@ final class SegmentLedgerTest {
         report(ledger, 0, 10, false);
         finish(ledger, 0, List.of(2), List.of(0, 1));
         report(ledger, 1, 20, false);
-        ledger.assign(2, 0, WAIT, true);
+        ledger.assign(2, 0);
 
         ledger.reset(1, List.of(split(1)));
         ledger.register(1, List.of());
-        ledger.assign(2, 0, WAIT, true);
+        ledger.assign(2, 0);
 
         assertThat(holds(ledger)).isEqualTo(Map.of(0, Long.MIN_VALUE));
     }
@@ -256,12 +356,12 @@ final class SegmentLedgerTest {
         ledger.restore(List.of(), 1);
         ledger.register(0, List.of(split(0).finishedAt(1), split(1)));
 
-        ledger.assign(1, 0, 0, true);
+        ledger.assign(1, 0);
         assertThat(ledger.isInitialAssignmentComplete()).isFalse();
         ledger.setSuccessors(finished, List.of(new SegmentLedger.SuccessorSplit(split(2), List.of(finished))));
         assertThat(ledger.isInitialAssignmentComplete()).isFalse();
 
-        ledger.assign(1, 0, 0, true);
+        ledger.assign(1, 0);
         assertThat(ledger.isInitialAssignmentComplete()).isTrue();
     }
 
@@ -280,6 +380,6 @@ final class SegmentLedgerTest {
         ledger.replaceExpired(Set.of(finished, split(1).splitId(), undiscovered), List.of(split(3), split(4)));
 
         assertThat(ledger.awaitingSuccessors()).isEmpty();
-        assertThat(ledger.assign(1, 0, 0, true)).isEqualTo(Map.of(0, List.of(split(3), split(4))));
+        assertThat(ledger.assign(1, 0)).isEqualTo(Map.of(0, List.of(split(3), split(4))));
     }
 }

@@ -362,7 +362,7 @@ final class TablesIT {
         write(stream, "{\"page\":\"b\"}");
         StreamTableEnvironment sql = environment();
         sql.executeSql("CREATE TABLE log (page STRING) WITH (" + options(stream)
-                + ", 'scan.bounded.mode' = 'latest-offset', 'scan.hand-over-wait' = '1 s')");
+                + ", 'scan.bounded.mode' = 'latest-offset', 'scan.key-order' = 'false')");
         String cutText = cut.toText();
         assertThat(rows(sql, "log")).hasSize(2);
         assertThat(rows(sql, hints("startup", "latest-offset", "", ""))).isEmpty();

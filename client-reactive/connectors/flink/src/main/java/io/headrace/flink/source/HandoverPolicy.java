@@ -1,0 +1,20 @@
+/* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
+package io.headrace.flink.source;
+
+/**
+ * What a job allows the source to do with the successors of a segment.
+ *
+ * @param mayMove whether a successor may go to a subtask that has read none of its predecessors
+ */
+record HandoverPolicy(KeyOrder keyOrder, boolean mayMove) {
+
+    /** How the source keeps a successor's events from overtaking those of its predecessors. */
+    enum KeyOrder {
+        /** A segment that changes subtasks waits for a checkpoint, which flushes the earlier events. */
+        BY_CHECKPOINT,
+        /** One subtask reads all segments that can share a key; see {@link SegmentGroups}. */
+        BY_SUBTASK,
+        /** The job does not need the order. */
+        NONE
+    }
+}
