@@ -176,10 +176,11 @@ final class HandoverIT extends FlinkSourceTestBase {
     }
 
     private static void awaitFinished(ConnectorLogCapture log, StreamName stream, List<StreamSegment> segments) {
-        segments.forEach(segment -> eventually(() -> log.text()
-                .contains(FINISHED
-                        + SegmentName.of(stream.scope(), stream.name(), segment.id())
-                                .qualified())));
+        segments.forEach(segment -> eventually(() -> log.text().contains(FINISHED + segmentName(stream, segment))));
+    }
+
+    private static String segmentName(StreamName stream, StreamSegment segment) {
+        return SegmentName.of(stream.scope(), stream.name(), segment.id()).qualified();
     }
 
     @ParameterizedTest
@@ -356,6 +357,38 @@ final class HandoverIT extends FlinkSourceTestBase {
 
         assertThat(JobOutputCollector.records(scope)).hasSize(2 * KEYS + events);
         assertNoneLate();
+    }
+
+    /** Flink does not poll a subtask that is too far ahead, which therefore cannot see the end of its idle segment. */
+    @Test
+    void continuesAfterMergeWithIdleSegmentOfPausedSubtask() throws Exception {
+        StreamName stream = createWithoutHistory("a", 3);
+        List<StreamSegment> segments = admin.currentSegments(stream).blockingGet();
+        // The first subtask reads the fast and the idle segment.
+        List<Integer> fast = keysIn(0, segments.get(0).high());
+        String slowKey = keysIn(segments.get(2).low(), 1).get(0).toString();
+        JobClient job = start(
+                source(stream),
+                inOrder()
+                        .withIdleness(IDLE_TIMEOUT)
+                        .withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(10)),
+                2,
+                settings(""));
+        written = 100;
+        step(stream, fast, fast);
+        eventually(() -> {
+            client.writer(stream, Serializers.utf8())
+                    .write(slowKey, slowKey + "/0")
+                    .ignoreElement()
+                    .blockingAwait();
+            // Each subtask reports its distance from the limit, which is 3 above the slow one.
+            return metrics.sum(job, "watermarkAlignmentDrift") == (100 - 3) - 3;
+        });
+
+        replace(stream, segments.subList(1, 3), 1);
+
+        step(stream, keysIn(0, 1), keysIn(0, 1));
+        assertThat(JobOutputCollector.records(scope + " late")).allMatch(event -> event.startsWith(slowKey + "/0 "));
     }
 
     @Test

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A reader that has finished a segment holds back its watermark until the successors are assigned. A successor's
  *       events are newer than those of all its predecessors, so the hold follows the most advanced one that is not idle. A
  *       hold that stood still would deadlock with watermark alignment, which would pause an unfinished predecessor.
+ *       For the same reason, the reader of an unfinished idle predecessor joins the hold, which follows it only if it is already paused.
  *   <li>A successor is reserved for a reader whose watermark is not ahead of it: one that finished an active predecessor,
  *       or one without segments. That reader joins the hold, which also makes it active. Flink counts it only once this
  *       has reached the next operator, so the handover ends with a checkpoint, usually the one that preserves key order. Without one, the
@@ -52,6 +53,9 @@ final class HandoverPlanner {
     /** An upper bound on the watermark of each reader, valid while it has no segments. */
     private final Map<Integer, Long> readerWatermarks = new HashMap<>();
 
+    /** The readers that have reported a pause since the holds last advanced. */
+    private final Set<Integer> pausedReaders = new HashSet<>();
+
     private long completedCheckpoint = -1;
 
     HandoverPlanner(SegmentLedger ledger, Map<String, LedgerEntry> entries) {
@@ -71,9 +75,12 @@ final class HandoverPlanner {
         });
     }
 
-    /** Records the offsets of the segments whose backlog a reader has emitted. */
-    void onBacklogsRead(int reader, Map<String, Long> offsets) {
-        offsets.forEach((segment, offset) -> {
+    void onReport(int reader, WatermarkReport report) {
+        updateWatermarks(reader, report.watermarks());
+        if (report.isPaused()) {
+            pausedReaders.add(reader);
+        }
+        report.readBacklogs().forEach((segment, offset) -> {
             LedgerEntry entry = entries.get(segment);
             if (entry == null || entry.backlog == null || entry.phase != Phase.ASSIGNED || entry.reader != reader) {
                 return;
@@ -163,7 +170,8 @@ final class HandoverPlanner {
                 LedgerEntry predecessor = entries.get(name);
                 if (predecessor == null) {
                     entry.watermark = Math.max(entry.watermark, slowest.computeIfAbsent(name, this::slowestBefore));
-                } else if (!predecessor.isIdle) {
+                } else if (!predecessor.isIdle
+                        || (predecessor.phase == Phase.ASSIGNED && pausedReaders.contains(predecessor.reader))) {
                     entry.watermark = Math.max(entry.watermark, predecessor.watermark);
                 }
             }
@@ -173,6 +181,7 @@ final class HandoverPlanner {
                 entry.isIdle = leader.isIdle;
             }
         }
+        pausedReaders.clear();
     }
 
     /** Returns the lowest watermark of the sealed segments that an undiscovered segment may follow. */
@@ -282,12 +291,10 @@ final class HandoverPlanner {
         Map<Integer, Long> limits = new HashMap<>();
         entries.forEach((name, entry) -> {
             if (entry.phase == Phase.UNASSIGNED) {
-                Stream.concat(Stream.of(entry.target), holdersOf(entry).map(predecessor -> predecessor.finisher))
-                        .forEach(reader -> {
-                            segments.computeIfAbsent(reader, absent -> new HashMap<>())
-                                    .put(name, entry.split.low());
-                            limits.merge(reader, entry.watermark, Math::min);
-                        });
+                readersHoldingFor(entry).forEach(reader -> {
+                    segments.computeIfAbsent(reader, absent -> new HashMap<>()).put(name, entry.split.low());
+                    limits.merge(reader, entry.watermark, Math::min);
+                });
             }
         });
         Set<Integer> unflushed = willFlush ? unflushedReaders() : Set.of();
@@ -312,6 +319,16 @@ final class HandoverPlanner {
         return holds;
     }
 
+    /** Returns the readers to which rules 1 and 2 apply for an unassigned segment. */
+    private Stream<Integer> readersHoldingFor(LedgerEntry entry) {
+        Stream<Integer> unfinished = entry.predecessors.stream()
+                .map(entries::get)
+                .filter(predecessor -> predecessor != null && predecessor.phase == Phase.ASSIGNED && predecessor.isIdle)
+                .map(predecessor -> predecessor.reader);
+        return Stream.of(Stream.of(entry.target), holdersOf(entry).map(predecessor -> predecessor.finisher), unfinished)
+                .flatMap(readers -> readers);
+    }
+
     /**
      * Returns the readers to which rule 4 applies. One that joins a hold under rule 2 must reach its watermark to be counted. That
      * cannot advance the job's watermark, which the leader holds back.
@@ -329,7 +346,7 @@ final class HandoverPlanner {
         return entries.values().stream().map(entry -> entry.backlog).filter(Objects::nonNull);
     }
 
-    /** Returns the segments for which {@link #onBacklogsRead} is needed. */
+    /** Returns the segments for which {@link WatermarkReport#readBacklogs} is needed. */
     Set<String> unreadBacklogs() {
         return entries.values().stream()
                 .filter(entry -> entry.phase == Phase.ASSIGNED && entry.backlog != null && !entry.backlog.isRead())
@@ -347,7 +364,7 @@ final class HandoverPlanner {
         return unflushed;
     }
 
-    /** Returns the streams whose segments a hold follows, and for which {@link #updateWatermarks} is therefore needed. */
+    /** Returns the streams whose segments a hold follows, and for which {@link #onReport} is therefore needed. */
     Set<String> followedStreams(boolean willFlush) {
         boolean followsAll = (willFlush && !unflushedReaders().isEmpty())
                 || backlogHolds().findAny().isPresent();

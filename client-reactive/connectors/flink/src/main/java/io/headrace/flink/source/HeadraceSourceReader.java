@@ -218,7 +218,8 @@ public final class HeadraceSourceReader<T>
                         .collect(Collectors.toMap(SegmentState::name, this::watermarkOf)),
                 open.values().stream()
                         .filter(segment -> request.backlogs().contains(segment.name()) && holds.hasReadBacklog(segment))
-                        .collect(Collectors.toMap(SegmentState::name, SegmentState::offset)));
+                        .collect(Collectors.toMap(SegmentState::name, SegmentState::offset)),
+                holds.isPaused());
     }
 
     @Override

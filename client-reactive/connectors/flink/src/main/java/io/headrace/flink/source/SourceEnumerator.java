@@ -441,8 +441,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             scheduleAssignment();
         } else if (event instanceof WatermarkReport report) {
             reportingSubtasks.remove(subtask);
-            ledger.handovers().updateWatermarks(subtask, report.watermarks());
-            ledger.handovers().onBacklogsRead(subtask, report.readBacklogs());
+            ledger.handovers().onReport(subtask, report);
             scheduleAssignment();
         } else if (event instanceof CheckpointPositionsEvent positions) {
             cuts.add(subtask, positions);

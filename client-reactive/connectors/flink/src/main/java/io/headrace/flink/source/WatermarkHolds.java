@@ -33,6 +33,9 @@ final class WatermarkHolds {
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The time without a check after which the subtask counts as paused. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** The state of an open segment at the last check. */
     private static final class Activity {
         private long offset = -1;
@@ -56,6 +59,7 @@ final class WatermarkHolds {
     private boolean isStarting = true;
     private boolean isEnding;
     private volatile boolean isCheckDue = true;
+    private long checkNanos = System.nanoTime();
 
     /**
      * Creates the holds of a subtask that is starting.
@@ -74,6 +78,11 @@ final class WatermarkHolds {
 
     boolean isStarting() {
         return isStarting;
+    }
+
+    /** Returns whether Flink has stopped polling the subtask. */
+    boolean isPaused() {
+        return System.nanoTime() - checkNanos > PAUSE_NANOS;
     }
 
     /** Keeps the subtask active until it ends, because Flink ignores the final watermark of an idle one. */
@@ -134,6 +143,7 @@ final class WatermarkHolds {
             return;
         }
         isCheckDue = false;
+        checkNanos = System.nanoTime();
         CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
                     isCheckDue = true;

@@ -94,11 +94,23 @@ final class HandoverSimulation {
         }
 
         void read() {
-            if (open.isEmpty()) {
+            if (open.isEmpty() || isPaused(watermark)) {
                 return;
             }
             Segment segment = open.get(random.nextInt(open.size()));
-            if (isPaused(segment)) {
+            if (hasAlignment) {
+                // A paused reader's watermark is trusted, so it must see the end of an idle segment before later
+                // events.
+                segment = open.stream()
+                        .filter(other -> other.isIdle && !current.contains(other))
+                        .findFirst()
+                        .orElse(segment);
+            }
+            read(segment);
+        }
+
+        void read(Segment segment) {
+            if (!segment.isIdle && isPaused(segment.watermark)) {
                 return;
             } else if (segment.offset < segment.events.size()) {
                 Event event = segment.events.get(segment.offset++);
@@ -145,6 +157,7 @@ final class HandoverSimulation {
 
     private final Random random;
     private final boolean hasAlignment;
+    private final KeyOrder order;
     private final boolean isMostlyIdle;
     private final int minPauseSteps;
     private final List<Integer> hotCells;
@@ -172,8 +185,8 @@ final class HandoverSimulation {
                 .boxed()
                 .toList();
         minPauseSteps = isMostlyIdle ? random.nextInt(4) * 300 : 0;
-        KeyOrder order = random.nextInt(8) == 0 ? KeyOrder.BY_SUBTASK : KeyOrder.BY_CHECKPOINT;
-        ledger.setPolicy(new HandoverPolicy(order, order == KeyOrder.BY_CHECKPOINT && random.nextInt(4) > 0));
+        order = random.nextInt(4) == 0 ? KeyOrder.values()[random.nextInt(3)] : KeyOrder.BY_CHECKPOINT;
+        ledger.setPolicy(new HandoverPolicy(order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0));
         int parallelism = (isMostlyIdle ? 5 : 2) + random.nextInt(4);
         valve = new StatusWatermarkValve(parallelism);
         int width = isMostlyIdle ? 1 : CELLS;
@@ -280,17 +293,19 @@ final class HandoverSimulation {
     }
 
     /** Like Flink, ignores subtasks that are idle or have no watermark yet. */
-    private boolean isPaused(Segment segment) {
+    private boolean isPaused(long watermark) {
         return hasAlignment
                 && readers.stream()
                         .anyMatch(reader -> !reader.isIdle
                                 && reader.watermark != Long.MIN_VALUE
-                                && segment.watermark > reader.watermark + DRIFT);
+                                && watermark > reader.watermark + DRIFT);
     }
 
     private void receive(Event event) {
         assertThat(event.time).as("time of an event").isGreaterThan(downstream.watermark);
-        assertThat(event.time).as("time of an event of cell %d", event.cell).isGreaterThan(lastTimes[event.cell]);
+        if (order != KeyOrder.NONE) {
+            assertThat(event.time).as("time of an event of cell %d", event.cell).isGreaterThan(lastTimes[event.cell]);
+        }
         lastTimes[event.cell] = event.time;
         received++;
     }
@@ -367,10 +382,9 @@ final class HandoverSimulation {
             Map<String, Long> read = reader.open.stream()
                     .filter(segment -> backlogs.contains(segment.name) && segment.hasReadBacklog())
                     .collect(Collectors.toMap(segment -> segment.name, segment -> (long) segment.offset));
-            reader.outbox.add(() -> {
-                ledger.handovers().updateWatermarks(reader.index, report);
-                ledger.handovers().onBacklogsRead(reader.index, read);
-            });
+            boolean isPaused = isPaused(reader.watermark);
+            reader.outbox.add(
+                    () -> ledger.handovers().onReport(reader.index, new WatermarkReport(report, read, isPaused)));
         });
     }
 

@@ -40,6 +40,17 @@ final class SegmentLedgerTest {
     }
 
     @ParameterizedTest
+    @EnumSource
+    @Seeded
+    void readsExactlyOnceWithoutKeyOrder(FailureMode failures) {
+        Seeds.run(
+                25,
+                RUNS / 4,
+                seed -> assertThat(new SegmentLedgerSimulation(seed, failures, KeyOrder.NONE, Set.of()).run())
+                        .isIn(Outcome.CORRECT, Outcome.OUT_OF_ORDER));
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "KEEP_FINISHED, MIXED",
         "WAIT_FOR_PREDECESSORS, GLOBAL",
@@ -161,6 +172,22 @@ final class SegmentLedgerTest {
     }
 
     @Test
+    void advancesHoldWithIdlePredecessorOnlyIfItsReaderIsPaused() {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 0, 10, false);
+        finish(ledger, 0, List.of(2), List.of(0, 1));
+        Map<String, SegmentWatermark> idle = Map.of(split(1).splitId(), new SegmentWatermark(20, true));
+
+        ledger.handovers().onReport(1, new WatermarkReport(idle, Map.of(), false));
+        ledger.assign(2, 0);
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 10L, 1, 10L));
+
+        ledger.handovers().onReport(1, new WatermarkReport(idle, Map.of(), true));
+        ledger.assign(2, 0);
+        assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L, 1, 20L));
+    }
+
+    @Test
     void advancesHoldWithSealedSegmentsIfPredecessorIsUndiscovered() {
         SegmentLedger ledger = reading(3, 3);
         report(ledger, 0, 10, false);
@@ -276,7 +303,7 @@ final class SegmentLedgerTest {
         assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
         assertThat(ledger.awaitingCheckpoint()).containsExactly(merged);
         ledger.checkpoint(2);
-        ledger.handovers().onBacklogsRead(1, Map.of(merged, 100L));
+        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(merged, 100L), false));
         ledger.complete(2);
         assertThat(limitOfActiveReader(ledger)).isEqualTo(40);
 
@@ -289,7 +316,7 @@ final class SegmentLedgerTest {
     void needsNoSecondCheckpointAfterIdleMergeWithoutBacklog() {
         SegmentLedger ledger = afterIdleMerge();
 
-        ledger.handovers().onBacklogsRead(1, Map.of(split(3).splitId(), 0L));
+        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(split(3).splitId(), 0L), false));
 
         assertThat(ledger.handovers().holds(true).values()).containsOnly(WatermarkHold.NONE);
     }
