@@ -1,6 +1,7 @@
 // Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository.
 
 import type { ClientOptions } from './connection.js'
+import { randomName } from './protocol.js'
 import { fetchToken } from './session.js'
 
 /** Longer than the server's deadlines, so that its own errors are reported. */
@@ -26,6 +27,9 @@ export class HttpSender {
   readonly #tokenSource: ClientOptions['token']
   #token?: Promise<string | undefined>
   #gateway = 0
+  /** The server remembers the last table update of each writer, so concurrent updates need different ones. */
+  readonly #idleWriters: string[] = []
+  #sequence = 0
 
   constructor(addresses: string[], token: ClientOptions['token']) {
     this.#bases = addresses.map(address => address.replace(/^ws/, 'http').replace(/\/?([?#].*)?$/, ''))
@@ -51,6 +55,20 @@ export class HttpSender {
       } else {
         return result
       }
+    }
+  }
+
+  /** Numbers a table update, because a browser repeats a request whose connection closes. The path must have a query. */
+  async update(path: string, request: HttpRequest): Promise<HttpResult> {
+    const writer = this.#idleWriters.pop() ?? randomName()
+    try {
+      const result = await this.send(`${path}&writer=${writer}&sequence=${++this.#sequence}`, request)
+      // A gateway of version 0.4.0 rejects the parameters before it changes anything.
+      const isUnsupported =
+        result.status === 400 && /^(writer|sequence) is not a known/.test(result.problem?.detail ?? '')
+      return isUnsupported ? await this.send(path, request) : result
+    } finally {
+      this.#idleWriters.push(writer)
     }
   }
 

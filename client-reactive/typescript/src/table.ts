@@ -35,7 +35,7 @@ const ENTRY_METHODS = { json: EVENT_METHODS.json }
 
 export const toEntry = (fields: object): TableEntry => Object.assign(Object.create(ENTRY_METHODS), fields)
 
-/** Reads and updates single entries. After status 0 or 503, an update may have been applied. */
+/** Reads and updates single entries. An update is applied at most once; after status 0 or 503, it may have been applied. */
 export class Table {
   readonly #http: HttpSender
   readonly #path: string
@@ -70,11 +70,9 @@ export class Table {
   }
 
   async #send(method: string, key: string | TableKey, headers: Record<string, string>, body?: BodyInit) {
-    const result = await this.#http.send(`${this.#path}?${new URLSearchParams(partsOf(key))}`, {
-      method,
-      headers,
-      body
-    })
+    const path = `${this.#path}?${new URLSearchParams(partsOf(key))}`
+    const request = { method, headers, body }
+    const result = await (method === 'GET' ? this.#http.send(path, request) : this.#http.update(path, request))
     if (result.problem && result.problem.missing !== 'key') {
       throw new HeadraceError(result.status, result.problem.detail ?? `the server returned status ${result.status}`)
     }

@@ -62,6 +62,34 @@ test('renews a rejected token, and repeats only reads on another gateway', async
   assert.deepEqual(requests, ['GET a Bearer t1', 'GET a Bearer t2', 'GET b Bearer t2', 'PUT b Bearer t2'])
 })
 
+test('numbers updates, and gives concurrent ones different writers', async t => {
+  const { client } = fixture(t)
+  const queries = []
+  t.mock.method(globalThis, 'fetch', async url => {
+    queries.push(Object.fromEntries(new URL(url).searchParams))
+    return new Response(null, { status: 204 })
+  })
+  await Promise.all([client.table('s/t').put('a', '1'), client.table('s/t').remove('b')])
+  await client.table('s/t').put('c', '1')
+  assert.deepEqual(
+    queries.map(query => query.sequence),
+    ['1', '2', '3']
+  )
+  assert.notEqual(queries[0].writer, queries[1].writer)
+  assert.equal(new Set(queries.map(query => query.writer)).size, 2)
+})
+
+test('omits the number of an update for a gateway of version 0.4.0', async t => {
+  const table = fixture(t).client.table('s/t')
+  const fetch = t.mock.method(globalThis, 'fetch', async url =>
+    new URL(url).searchParams.has('writer')
+      ? Response.json({ detail: 'writer is not a known query parameter; expected one of key' }, { status: 400 })
+      : new Response(null, { status: 204, headers: { ETag: '"0:7"' } })
+  )
+  assert.equal(await table.put('k', '1'), '0:7')
+  assert.equal(fetch.mock.callCount(), 2)
+})
+
 test('rejects conditions that would not be applied', async t => {
   const table = fixture(t).client.table('s/t')
   await assert.rejects(table.put('k', 'v', { version: '0:1' }), TypeError)

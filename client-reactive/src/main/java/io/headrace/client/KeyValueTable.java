@@ -10,15 +10,18 @@ import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Maybe;
 import io.reactivex.rxjava3.core.Single;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
  * A key-value table. Reads return the latest value written by any client. Thread-safe; the order of concurrent updates
  * is unspecified.
  *
- * <p>Updates are retried after a connection loss, so an unconditional update may be applied twice, and overwrite
- * an update that another client made in between. A conditional update whose first attempt may have succeeded fails with
- * {@link UnavailableException}. A {@link ConflictException} therefore always means that the table was not modified.
+ * <p>Updates are retried until the client's deadline. Each is applied at most once, and a retry returns the original result. After
+ * an {@link UnavailableException}, the update may have been applied. A {@link ConflictException} means that it was not.
+ *
+ * <p>Pravega, and a cluster with nodes of Headrace 0.4, do not recognize retries. There, an unconditional update may be applied twice,
+ * and a conditional one whose first attempt may have succeeded fails with {@link UnavailableException}.
  *
  * <p>Operations fail with {@link NotFoundException} if the table does not exist, or with
  * {@link IllegalArgumentException} if a key does not have the configured length or a serialized value exceeds 1,016
@@ -90,7 +93,12 @@ public final class KeyValueTable<K, V> {
      *     to slightly less than 16 MiB
      */
     public Single<List<TableVersion>> putAll(List<TablePut<K, V>> puts) {
-        return access.put(puts);
+        return access.put(puts, null);
+    }
+
+    /** Like {@link #putAll(List)}, but a repeated call with the same ID and updates only returns the original result. */
+    public Single<List<TableVersion>> putAll(List<TablePut<K, V>> puts, TableUpdateId id) {
+        return access.put(puts, Objects.requireNonNull(id, "id"));
     }
 
     /** Removes a key if it is present. */
@@ -113,7 +121,12 @@ public final class KeyValueTable<K, V> {
      * @param removals at most {@value TableAccessor#MAX_KEYS} removals with the same primary key
      */
     public Completable removeAll(List<TableRemoval<K>> removals) {
-        return access.remove(removals);
+        return access.remove(removals, null);
+    }
+
+    /** Like {@link #removeAll(List)}, but a repeated call with the same ID and removals only returns the original result. */
+    public Completable removeAll(List<TableRemoval<K>> removals, TableUpdateId id) {
+        return access.remove(removals, Objects.requireNonNull(id, "id"));
     }
 
     /**

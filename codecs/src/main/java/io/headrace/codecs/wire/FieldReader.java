@@ -4,12 +4,14 @@ package io.headrace.codecs.wire;
 import io.headrace.codecs.wire.TableRequest.IteratorArgs;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
+import io.headrace.codecs.wire.TableRequest.UpdateId;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the fields of a payload sequentially. Lengths and counts are validated against the remaining bytes before
@@ -24,6 +26,7 @@ final class FieldReader {
 
     private static final int MIN_KEY_BYTES = 8;
     private static final int MIN_VALUE_BYTES = 8;
+    private static final int UPDATE_ID_BYTES = 32;
 
     private final ByteBuf in;
 
@@ -109,6 +112,14 @@ final class FieldReader {
     /** Like {@link #optionalI64}, but returns the default only if no bytes remain. */
     long i64IfPresent(long defaultValue) {
         return remaining() > 0 ? i64() : defaultValue;
+    }
+
+    /** Returns null if the remaining bytes are anything else. */
+    @Nullable
+    UpdateId optionalUpdateId() {
+        return remaining() >= UPDATE_ID_BYTES && i64() == AttributeLifetime.RESERVED_PREFIX
+                ? new UpdateId(uuid(), i64())
+                : null;
     }
 
     /**

@@ -4,6 +4,7 @@ package io.headrace.codecs.wire;
 import io.headrace.codecs.wire.TableRequest.IteratorArgs;
 import io.headrace.codecs.wire.TableRequest.TableEntry;
 import io.headrace.codecs.wire.TableRequest.TableKey;
+import io.headrace.codecs.wire.TableRequest.UpdateId;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.UUID;
@@ -84,6 +85,12 @@ abstract sealed class FieldWriter {
         int length = key.data().readableBytes();
         i32(4 + length + 8).bytes(key.data());
         return length > 0 ? i64(key.version()) : this;
+    }
+
+    final FieldWriter optionalUpdateId(@Nullable UpdateId id) {
+        return id == null
+                ? this
+                : i64(AttributeLifetime.RESERVED_PREFIX).uuid(id.writer()).i64(id.sequence());
     }
 
     final FieldWriter iteratorArgs(IteratorArgs args) {

@@ -60,12 +60,14 @@ final class TableCodecs {
             new Codec<>(
                     74,
                     UpdateTableEntries.class,
-                    in -> new UpdateTableEntries(in.i64(), in.utf(), in.utf(), in.entries(), in.i64IfPresent(-1)),
+                    in -> new UpdateTableEntries(
+                            in.i64(), in.utf(), in.utf(), in.entries(), in.i64IfPresent(-1), in.optionalUpdateId()),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.segment())
                             .utf(c.delegationToken())
                             .entries(c.entries())
-                            .i64(c.tableSegmentOffset())),
+                            .i64(c.tableSegmentOffset())
+                            .optionalUpdateId(c.updateId())),
             new Codec<>(
                     75,
                     TableEntriesUpdated.class,
@@ -74,12 +76,14 @@ final class TableCodecs {
             new Codec<>(
                     76,
                     RemoveTableKeys.class,
-                    in -> new RemoveTableKeys(in.i64(), in.utf(), in.utf(), in.keys(), in.i64IfPresent(-1)),
+                    in -> new RemoveTableKeys(
+                            in.i64(), in.utf(), in.utf(), in.keys(), in.i64IfPresent(-1), in.optionalUpdateId()),
                     (c, out) -> out.i64(c.requestId())
                             .utf(c.segment())
                             .utf(c.delegationToken())
                             .keys(c.keys())
-                            .i64(c.tableSegmentOffset())),
+                            .i64(c.tableSegmentOffset())
+                            .optionalUpdateId(c.updateId())),
             new Codec<>(
                     77,
                     TableKeysRemoved.class,

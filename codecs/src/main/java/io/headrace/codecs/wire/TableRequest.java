@@ -3,6 +3,8 @@ package io.headrace.codecs.wire;
 
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A table segment request. A {@code tableSegmentOffset} of -1 disables the table length check. */
 public sealed interface TableRequest extends Request {
@@ -28,21 +30,58 @@ public sealed interface TableRequest extends Request {
 
     record GetTableSegmentInfo(long requestId, String segment, String delegationToken) implements TableRequest {}
 
+    /** @param updateId null if the server is to execute every attempt */
     record UpdateTableEntries(
-            long requestId, String segment, String delegationToken, List<TableEntry> entries, long tableSegmentOffset)
+            long requestId,
+            String segment,
+            String delegationToken,
+            List<TableEntry> entries,
+            long tableSegmentOffset,
+            @Nullable UpdateId updateId)
             implements TableRequest {
         public UpdateTableEntries {
             entries = List.copyOf(entries);
         }
+
+        /** Creates the request of a Pravega client. */
+        public UpdateTableEntries(
+                long requestId,
+                String segment,
+                String delegationToken,
+                List<TableEntry> entries,
+                long tableSegmentOffset) {
+            this(requestId, segment, delegationToken, entries, tableSegmentOffset, null);
+        }
     }
 
+    /** @param updateId null if the server is to execute every attempt */
     record RemoveTableKeys(
-            long requestId, String segment, String delegationToken, List<TableKey> keys, long tableSegmentOffset)
+            long requestId,
+            String segment,
+            String delegationToken,
+            List<TableKey> keys,
+            long tableSegmentOffset,
+            @Nullable UpdateId updateId)
             implements TableRequest {
         public RemoveTableKeys {
             keys = List.copyOf(keys);
         }
+
+        /** Creates the request of a Pravega client. */
+        public RemoveTableKeys(
+                long requestId, String segment, String delegationToken, List<TableKey> keys, long tableSegmentOffset) {
+            this(requestId, segment, delegationToken, keys, tableSegmentOffset, null);
+        }
     }
+
+    /**
+     * Identifies the attempts of one update, so that the server applies it at most once. This is a Headrace extension: it follows
+     * Pravega's fields, where other servers ignore it, and starts with "headrace" in ASCII to tell it from future fields.
+     *
+     * @param writer a random ID, which has at most one update in flight per segment
+     * @param sequence not negative, and higher than that of the writer's previous update
+     */
+    record UpdateId(UUID writer, long sequence) {}
 
     /** Looks up keys. Key versions in the request are ignored. */
     record ReadTable(long requestId, String segment, String delegationToken, List<TableKey> keys)

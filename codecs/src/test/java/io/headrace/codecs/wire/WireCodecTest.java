@@ -70,6 +70,16 @@ class WireCodecTest {
     }
 
     @Test
+    void readsNoUpdateIdFromUnknownTrailingFields() {
+        WireCommand removal = new TableRequest.RemoveTableKeys(1, "s", "", List.of(), -1);
+        ByteBuf longer = Unpooled.buffer();
+        WireEncoder.encode(removal, longer);
+        longer.writeZero(40);
+        longer.setInt(FrameHeader.LENGTH_OFFSET, longer.readableBytes() - FrameHeader.BYTES);
+        assertThat(WireTestVectors.decode(longer)).isEqualTo(removal);
+    }
+
+    @Test
     void mapsUnknownErrorCodesToDefault() {
         assertThat(new AuthTokenCheckFailed(1, 77).errorCode()).isEqualTo(AuthTokenCheckFailed.CHECK_FAILED);
         assertThat(new ErrorMessage(1, "s", "m", 77).errorCode()).isEqualTo(ErrorMessage.UNSPECIFIED);

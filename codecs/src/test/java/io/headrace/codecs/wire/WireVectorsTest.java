@@ -116,7 +116,7 @@ class WireVectorsTest {
             } else if (object instanceof ConditionalAppend append
                     && component.getName().equals("event")) {
                 node.set("event", json(append.event().slice().skipBytes(EventFrames.HEADER_BYTES)));
-            } else {
+            } else if (value != null) {
                 node.set(component.getName(), json(value));
             }
         }

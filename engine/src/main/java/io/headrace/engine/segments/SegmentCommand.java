@@ -280,6 +280,13 @@ public sealed interface SegmentCommand {
     @WireName("OnTable")
     record TableOperation(String segment, TableCommand command) implements SegmentCommand {}
 
+    /**
+     * Changes a table like {@link TableOperation}, unless the writer has already used this or a higher sequence number in the
+     * segment. A repetition of its last update gets the same reply.
+     */
+    record UpdateTableOnce(String segment, TableCommand.Change change, UUID writer, long sequence)
+            implements SegmentCommand {}
+
     /** Reads or awaits the next page of a table watch. The reply is {@link SegmentReply.TableResult}. */
     record WatchTable(String segment, TableWatchRequest request) implements SegmentCommand {}
 

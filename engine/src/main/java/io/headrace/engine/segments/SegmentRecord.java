@@ -4,7 +4,9 @@ package io.headrace.engine.segments;
 import io.headrace.engine.calls.CallStamp.Progress;
 import io.headrace.engine.codec.RecordCodec;
 import io.headrace.engine.codec.TypeId;
+import io.headrace.engine.partition.LogRecord;
 import io.headrace.engine.partition.Turn;
+import io.netty.buffer.ByteBuf;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -73,9 +75,48 @@ sealed interface SegmentRecord
     @TypeId(7)
     record Merge(long segment, long time, long source) implements SegmentRecord {}
 
-    /** Sets an attribute, or removes it if the value is {@link SegmentCommand#NO_VALUE}. */
-    @TypeId(8)
-    record SetAttribute(long segment, long time, long idHigh, long idLow, long value) implements SegmentRecord {}
+    /**
+     * Sets an attribute, or removes it if the value is {@link SegmentCommand#NO_VALUE}.
+     *
+     * <p>Each table update logs two of these, so it writes and reads the format of {@link #CODEC} without reflection.
+     */
+    @TypeId(SetAttribute.TYPE)
+    record SetAttribute(long segment, long time, long idHigh, long idLow, long value)
+            implements SegmentRecord, LogRecord {
+        static final int TYPE = 8;
+        private static final int VERSION = 1;
+        private static final int BYTES = 1 + 5 * Long.BYTES;
+
+        /** Leaves any unexpected body to the codec, which reports the problem. */
+        static SegmentRecord read(ByteBuf in) {
+            if (in.readableBytes() != BYTES || in.getByte(in.readerIndex()) != VERSION) {
+                return CODEC.read(TYPE, in);
+            }
+            in.skipBytes(1);
+            return new SetAttribute(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readLong());
+        }
+
+        @Override
+        public int type() {
+            return TYPE;
+        }
+
+        @Override
+        public int size() {
+            return BYTES;
+        }
+
+        @Override
+        public void write(ByteBuf out) {
+            out.writeByte(VERSION).writeLong(segment).writeLong(time);
+            out.writeLong(idHigh).writeLong(idLow).writeLong(value);
+        }
+
+        @Override
+        public void logTo(Turn<SegmentCommand, SegmentReply> turn) {
+            turn.log(this);
+        }
+    }
 
     /** Updates the scaling policy. */
     @TypeId(9)

@@ -108,6 +108,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
     @Override
     public boolean changesManyRows(SegmentCommand command) {
         return command instanceof InternalSegmentCommand.WriteInline
+                || command instanceof SegmentCommand.UpdateTableOnce
                 || (command instanceof SegmentCommand.TableOperation onTable
                         && onTable.command() instanceof TableCommand.Change);
     }
@@ -168,6 +169,7 @@ public final class SegmentsMachine implements StateMachine<SegmentCommand, Segme
         registerMutation(SegmentCommand.UpdatePolicy.class, Kind.BYTES, this::updatePolicy);
 
         register(SegmentCommand.TableOperation.class, Kind.TABLE, tables::execute);
+        register(SegmentCommand.UpdateTableOnce.class, Kind.TABLE, tables::updateOnce);
         register(SegmentCommand.WatchTable.class, Kind.TABLE, watches::read);
         register(SegmentCommand.DeleteTable.class, Kind.TABLE, tables::delete);
 

@@ -292,7 +292,9 @@ public final class SegmentsState {
 
     void apply(int type, ByteBuf body, long frame, int offset) {
         if (!hasData(type)) {
-            SegmentRecord record = SegmentRecord.CODEC.read(type, body);
+            SegmentRecord record = type == SegmentRecord.SetAttribute.TYPE
+                    ? SegmentRecord.SetAttribute.read(body)
+                    : SegmentRecord.CODEC.read(type, body);
             handlers.get(record).apply(record, frame);
             return;
         }

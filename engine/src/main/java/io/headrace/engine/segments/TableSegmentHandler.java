@@ -12,6 +12,7 @@ import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableReply;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes commands on table segments, delegating entry operations to the segment's {@link Table}.
@@ -57,8 +58,32 @@ final class TableSegmentHandler {
             SegmentCommand.TableOperation operation,
             ReplyTo<? super SegmentReply> replyTo,
             Turn<SegmentCommand, SegmentReply> turn) {
+        execute(segment, operation.command(), null, replyTo, turn);
+    }
+
+    /** Executes an update unless an earlier attempt has. That attempt's result is final, so it needs no confirmation. */
+    void updateOnce(
+            Segment segment,
+            SegmentCommand.UpdateTableOnce update,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
+        TableUpdateReceipt receipt = new TableUpdateReceipt(segment, update);
+        TableReply known = receipt.knownReply();
+        if (known == null) {
+            execute(segment, update.change(), receipt, replyTo, turn);
+        } else {
+            turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.TableResult(known));
+        }
+    }
+
+    private void execute(
+            Segment segment,
+            TableCommand requested,
+            @Nullable TableUpdateReceipt receipt,
+            ReplyTo<? super SegmentReply> replyTo,
+            Turn<SegmentCommand, SegmentReply> turn) {
         Table table = Objects.requireNonNull(segment.table);
-        TableCommand command = operation.command();
+        TableCommand command = requested;
         if (segment.sealed && command instanceof TableCommand.Change) {
             turn.replyAfter(segment.lastChangeFrame, replyTo, new SegmentReply.Sealed(segment.name));
             return;
@@ -79,12 +104,14 @@ final class TableSegmentHandler {
                     new SegmentCommand.TableOperation(segment.name, table.continuation(command, end)), replyTo);
             return;
         }
+        boolean hasReceipt = receipt != null && receipt.log(result, turn);
         if (table.length() != previousLength) {
             watches.wake(segment, turn);
         }
         SegmentReply reply = new SegmentReply.TableResult(result);
         boolean isKeyOperation = command instanceof TableCommand.Get || command instanceof TableCommand.Change;
-        if (isKeyOperation && table.length() == previousLength && !(result instanceof TableReply.BadArgument)) {
+        boolean hasLogged = hasReceipt || table.length() != previousLength;
+        if (isKeyOperation && !hasLogged && !(result instanceof TableReply.BadArgument)) {
             turn.replyConfirmed(segment.lastChangeFrame, replyTo, reply);
         } else {
             // The last change frame covers all state that this reply depends on, including the command's own change.

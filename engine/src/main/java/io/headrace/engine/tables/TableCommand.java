@@ -2,6 +2,7 @@
 package io.headrace.engine.tables;
 
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -23,7 +24,19 @@ public sealed interface TableCommand {
      * Stores entries, each with its own version condition. For duplicate keys, all conditions are checked against the
      * version before the command, and the last value wins. The reply is {@link TableReply.Stored}.
      */
-    record Put(List<TableEntry> entries, long expectedLength) implements Change {}
+    record Put(List<TableEntry> entries, long expectedLength) implements Change {
+        /** Returns the versions that the entries have received, given that of the first. */
+        public List<Long> versionsFrom(long first) {
+            List<Long> versions = new ArrayList<>(entries.size());
+            long position = first;
+            for (TableEntry entry : entries) {
+                versions.add(position);
+                position += Table.entryBytes(
+                        entry.key().readableBytes(), entry.value().readableBytes());
+            }
+            return versions;
+        }
+    }
 
     /**
      * Removes keys, each with its own version condition. Unconditional removal of an absent key is a no-op. The reply

@@ -14,6 +14,17 @@
  * the entry would have in a per-table log, so it increases with every change. Gaps that follow the clock
  * keep it from being reused after a restore or rebuild.
  *
+ * <p><b>Retries.</b> Headrace's clients give each update an {@link io.headrace.codecs.wire.TableRequest.UpdateId}: a random
+ * writer ID and a sequence number. A writer has one update in flight per segment, so a client uses as many writers as it has
+ * concurrent updates. The batch of an update also sets two ephemeral attributes of the segment: the writer's sequence number, and
+ * the result, which is the first version or the failed condition ({@code TableUpdateReceipt}). A request with the same number
+ * gets that result again, and one with a lower number is rejected. Failed conditions and removals of absent keys are recorded
+ * too, so that a delayed first attempt cannot take effect after its retry was answered.
+ *
+ * <p>The attributes are durable, expire with their writer, and need no new stored format. Only a client that knows the writer ID
+ * can affect them. Pravega and version 0.4.0 ignore the ID, so a client trusts the failed condition of a retry only if the
+ * controller has reported that every node records results.
+ *
  * <p><b>Gets.</b> A stale owner could return an outdated value, so every reply about specific keys, whether a value or
  * a failed condition, is confirmed through the log. This makes updates and gets linearizable.
  *

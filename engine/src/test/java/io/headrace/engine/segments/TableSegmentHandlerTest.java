@@ -3,6 +3,7 @@ package io.headrace.engine.segments;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.codecs.wire.AttributeLifetime;
 import io.headrace.engine.segments.SegmentsTestRig.ReplyCaptor;
 import io.headrace.engine.tables.TableCommand;
 import io.headrace.engine.tables.TableEntry;
@@ -13,8 +14,10 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -75,6 +78,124 @@ class TableSegmentHandlerTest {
 
     private SegmentReply put(String key, String value) {
         return rig.get(putCommand(key, TableKey.ANY_VERSION, value));
+    }
+
+    private static SegmentCommand once(UUID writer, long sequence, SegmentCommand update) {
+        TableCommand change = ((SegmentCommand.TableOperation) update).command();
+        return new SegmentCommand.UpdateTableOnce(TABLE, (TableCommand.Change) change, writer, sequence);
+    }
+
+    private static SegmentCommand once(long sequence, SegmentCommand update) {
+        return once(SegmentsTestRig.WRITER, sequence, update);
+    }
+
+    private static boolean isBadArgument(SegmentReply reply) {
+        return reply instanceof SegmentReply.TableResult result && result.reply() instanceof TableReply.BadArgument;
+    }
+
+    /** With many other writers, the result is stored in rows instead of the segment. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, SegmentAttributes.MAX_INLINE})
+    void repeatsResultOfUpdateAfterCrashHandoverAndSeal(int otherWriters) {
+        create(0);
+        for (int i = 0; i < otherWriters; i++) {
+            rig.get(once(new UUID(i, 77), 1, removeCommand("x", TableKey.ANY_VERSION)));
+        }
+        put("first", "");
+        SegmentCommand update = once(
+                1,
+                tableOperation(new TableCommand.Put(
+                        List.of(
+                                new TableEntry(text("a"), TableKey.ABSENT, text("1")),
+                                new TableEntry(text("bb"), TableKey.ANY_VERSION, text("22")),
+                                new TableEntry(text("c"), TableKey.ANY_VERSION, text(""))),
+                        -1)));
+        SegmentReply result = new SegmentReply.TableResult(new TableReply.Stored(List.of(22L, 41L, 62L)));
+        assertThat(rig.get(update)).isEqualTo(result);
+        assertThat(put("bb", "other")).isEqualTo(stored(80));
+
+        assertThat(rig.get(update)).isEqualTo(result);
+        rig.crash();
+        assertThat(rig.get(update)).isEqualTo(result);
+        rig.handOver();
+        rig.get(new SegmentCommand.Seal(TABLE));
+        assertThat(rig.get(update)).isEqualTo(result);
+        assertThat(rig.get(getCommand("bb"))).isEqualTo(found("bb", 80, "other"));
+    }
+
+    @Test
+    void ignoresDelayedAttemptOfUpdateThatChangedNothing() {
+        create(1);
+        SegmentCommand removal = once(1, removeCommand("k", TableKey.ANY_VERSION));
+        SegmentReply removed = rig.get(removal);
+        put("k", "a");
+        assertThat(rig.get(removal)).isEqualTo(removed);
+
+        SegmentCommand insertion = once(2, putCommand("k", TableKey.ABSENT, "b"));
+        SegmentReply mismatch = new SegmentReply.TableResult(new TableReply.VersionMismatch());
+        assertThat(rig.get(insertion)).isEqualTo(mismatch);
+        rig.get(removeCommand("k", 0));
+        assertThat(rig.get(insertion)).isEqualTo(mismatch);
+
+        SegmentCommand replacement = once(3, putCommand("k", 0, "c"));
+        SegmentReply absent = new SegmentReply.TableResult(new TableReply.NoSuchKey());
+        assertThat(rig.get(replacement)).isEqualTo(absent);
+        assertThat(rig.get(replacement)).isEqualTo(absent);
+        assertThat(rig.get(getCommand("k"))).isEqualTo(found("k", TableKey.ABSENT, ""));
+    }
+
+    @Test
+    void rejectsEarlierSequenceNumberOfSameWriterOnly() {
+        create(1);
+        rig.get(once(5, putCommand("k", TableKey.ANY_VERSION, "a")));
+        SegmentCommand put = putCommand("k", TableKey.ANY_VERSION, "b");
+
+        assertThat(isBadArgument(rig.get(once(4, put)))).isTrue();
+        assertThat(isBadArgument(rig.get(once(new UUID(7, 7), -1, put)))).isTrue();
+        assertThat(rig.get(once(new UUID(7, 7), 4, put))).isEqualTo(stored(19));
+    }
+
+    @Test
+    void holdsRepeatedResultUntilUpdateIsDurable() {
+        create(1);
+        SegmentCommand update = once(1, putCommand("k", TableKey.ANY_VERSION, "a"));
+        rig.log.paused = true;
+        rig.execute(update);
+        assertThat(rig.execute(update).reply).isNull();
+    }
+
+    @Test
+    void serializesAttributeRecordLikeCodec() {
+        SegmentRecord.SetAttribute record = new SegmentRecord.SetAttribute(1, 2, 3, 4, 5);
+        ByteBuf expected = Unpooled.buffer();
+        SegmentRecord.CODEC.write(expected, record);
+        ByteBuf written = Unpooled.buffer();
+        record.write(written);
+
+        assertThat(written).isEqualTo(expected);
+        assertThat(record.size()).isEqualTo(expected.readableBytes());
+        assertThat(SegmentRecord.SetAttribute.read(expected)).isEqualTo(record);
+    }
+
+    @Test
+    void forgetsIdleWriters() {
+        create(1);
+        Random random = new Random(1);
+        SegmentCommand put = putCommand("k", TableKey.ANY_VERSION, "a");
+        List<UUID> writers = Stream.generate(() -> new UUID(random.nextLong(), random.nextLong()))
+                .limit(400)
+                .toList();
+        writers.subList(0, 100).forEach(writer -> rig.get(once(writer, 1, put)));
+        rig.now += AttributeLifetime.IDLE_TIME.toMillis() + 1;
+        writers.subList(100, 400).forEach(writer -> rig.get(once(writer, 1, put)));
+
+        // The first attributes of a segment never expire.
+        assertThat(writers.subList(SegmentAttributes.MAX_INLINE, 100)).allSatisfy(writer -> {
+            UUID id = AttributeLifetime.ephemeral(writer);
+            UUID resultId = new UUID(id.getMostSignificantBits(), ~id.getLeastSignificantBits());
+            assertThat(List.of(rig.attribute(TABLE, id), rig.attribute(TABLE, resultId)))
+                    .containsOnly(SegmentCommand.NO_VALUE);
+        });
     }
 
     @Test

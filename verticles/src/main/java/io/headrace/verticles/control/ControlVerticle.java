@@ -275,14 +275,14 @@ public final class ControlVerticle extends VerticleBase {
         procedures.forEach(procedure -> register(grpc, procedure));
     }
 
-    private static List<Procedure<?, ?>> partitionProcedures(Procedure.Target target) {
+    private List<Procedure<?, ?>> partitionProcedures(Procedure.Target target) {
         List<Procedure<?, ?>> procedures = new ArrayList<>();
         procedures.addAll(ScopeProcedures.all(target));
         procedures.addAll(StreamProcedures.all(target));
         procedures.addAll(TransactionProcedures.all(target));
         procedures.addAll(GroupProcedures.all(target));
         procedures.addAll(MirrorProcedures.all(target));
-        procedures.addAll(TableProcedures.all(target));
+        procedures.addAll(TableProcedures.all(target, segments::featureLevel));
         return procedures;
     }
 

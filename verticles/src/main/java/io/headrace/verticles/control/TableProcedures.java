@@ -18,13 +18,15 @@ import io.headrace.codecs.name.NameRange;
 import io.headrace.engine.streams.api.StreamCommand;
 import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.security.Resource;
+import io.headrace.verticles.host.FeatureLevel;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Procedures for key-value tables. */
 final class TableProcedures {
     private TableProcedures() {}
 
-    static List<Procedure<?, ?>> all(Procedure.Target target) {
+    static List<Procedure<?, ?>> all(Procedure.Target target, Supplier<FeatureLevel> featureLevel) {
         KeyValueTableInfo table = KeyValueTableInfo.getDefaultInstance();
         return List.of(
                 command(
@@ -75,6 +77,7 @@ final class TableProcedures {
                                         reply.status().name()))
                                 .setConfig(
                                         ToProto.table(request.getScope(), request.getKvtName(), reply.configuration()))
+                                .setDeduplicatesUpdates(featureLevel.get().supports(FeatureLevel.V0_5))
                                 .build()),
                 command(
                         target,

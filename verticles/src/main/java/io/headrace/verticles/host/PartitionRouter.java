@@ -96,15 +96,22 @@ public final class PartitionRouter<C, R> {
             data = append.data().readableBytes();
         } else if (command instanceof SegmentCommand.TableOperation onTable
                 && onTable.command() instanceof TableCommand.Put put) {
-            data = put.entries().stream()
-                    .mapToLong(entry -> COMMAND_OVERHEAD_BYTES
-                            + entry.key().readableBytes()
-                            + entry.value().readableBytes())
-                    .sum();
+            data = entryBytes(put);
+        } else if (command instanceof SegmentCommand.UpdateTableOnce update
+                && update.change() instanceof TableCommand.Put put) {
+            data = entryBytes(put);
         } else if (command instanceof SegmentCommand.WorkflowCall called) {
             return estimateBytes(called.command());
         }
         return data + COMMAND_OVERHEAD_BYTES;
+    }
+
+    private static long entryBytes(TableCommand.Put put) {
+        return put.entries().stream()
+                .mapToLong(entry -> COMMAND_OVERHEAD_BYTES
+                        + entry.key().readableBytes()
+                        + entry.value().readableBytes())
+                .sum();
     }
 
     /** Estimates the memory that a queued stream command holds, in bytes. Stream commands carry no payload. */

@@ -27,6 +27,7 @@ import io.headrace.codecs.wire.TableRequest.ReadTableEntries;
 import io.headrace.codecs.wire.TableRequest.ReadTableEntriesDelta;
 import io.headrace.codecs.wire.TableRequest.ReadTableKeys;
 import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
+import io.headrace.codecs.wire.TableRequest.UpdateId;
 import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.headrace.codecs.wire.TableWatchCursor;
 import io.headrace.engine.segments.SegmentCommand;
@@ -90,7 +91,7 @@ final class TableRequestHandlers {
         submit(
                 connection,
                 read,
-                new TableCommand.Get(keys),
+                new SegmentCommand.TableOperation(read.segment(), new TableCommand.Get(keys)),
                 -1,
                 replyBytes + connection.decodedBytes(keys.size()),
                 reply -> new TableRead(
@@ -171,7 +172,8 @@ final class TableRequestHandlers {
     }
 
     private static void getInfo(WireConnection connection, GetTableSegmentInfo get) {
-        submit(connection, get, new TableCommand.GetInfo(), -1, 0, reply -> {
+        SegmentCommand command = new SegmentCommand.TableOperation(get.segment(), new TableCommand.GetInfo());
+        submit(connection, get, command, -1, 0, reply -> {
             TableReply.Info info = (TableReply.Info) reply;
             return new TableSegmentInfo(
                     get.requestId(), get.segment(), 0, info.length(), info.entries(), info.keyLength());
@@ -187,7 +189,7 @@ final class TableRequestHandlers {
         submit(
                 connection,
                 update,
-                new TableCommand.Put(entries, expected),
+                toCommand(update.segment(), new TableCommand.Put(entries, expected), update.updateId()),
                 expected,
                 cost,
                 reply -> new TableEntriesUpdated(update.requestId(), ((TableReply.Stored) reply).versions()));
@@ -202,10 +204,16 @@ final class TableRequestHandlers {
         submit(
                 connection,
                 remove,
-                new TableCommand.Remove(keys, expected),
+                toCommand(remove.segment(), new TableCommand.Remove(keys, expected), remove.updateId()),
                 expected,
                 cost,
                 reply -> new TableKeysRemoved(remove.requestId(), remove.segment()));
+    }
+
+    private static SegmentCommand toCommand(String segment, TableCommand.Change change, @Nullable UpdateId id) {
+        return id == null
+                ? new SegmentCommand.TableOperation(segment, change)
+                : new SegmentCommand.UpdateTableOnce(segment, change, id.writer(), id.sequence());
     }
 
     private static TableCommand page(boolean withValues, IteratorArgs args, int limit) {
@@ -217,20 +225,25 @@ final class TableRequestHandlers {
             TableRequest request,
             TableCommand command,
             Function<TableReply, Reply> success) {
-        submit(connection, request, command, -1, MAX_PAGE_VALUES * VALUE_COST, success);
+        submit(
+                connection,
+                request,
+                new SegmentCommand.TableOperation(request.segment(), command),
+                -1,
+                MAX_PAGE_VALUES * VALUE_COST,
+                success);
     }
 
     /** @param offset the offset for error replies; -1 if the request has none */
     private static void submit(
             WireConnection connection,
             TableRequest request,
-            TableCommand command,
+            SegmentCommand command,
             long offset,
             int cost,
             Function<TableReply, Reply> success) {
         connection.submit(
-                new SegmentCommand.TableOperation(request.segment(), command),
-                new PendingRequest(connection, request.requestId(), request.segment(), offset, cost, reply -> {
+                command, new PendingRequest(connection, request.requestId(), request.segment(), offset, cost, reply -> {
                     TableReply result = ((SegmentReply.TableResult) reply).reply();
                     return result instanceof TableReply.Rejection rejection
                             ? toErrorReply(request, offset, rejection)

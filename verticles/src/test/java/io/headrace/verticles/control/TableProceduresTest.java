@@ -14,6 +14,7 @@ import io.headrace.codecs.control.KeyValueTableConfig;
 import io.headrace.codecs.control.KeyValueTableConfigResponse;
 import io.headrace.codecs.control.KeyValueTableInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.headrace.verticles.host.FeatureLevel;
 import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.junit5.VertxExtension;
@@ -79,6 +80,14 @@ final class TableProceduresTest {
         assertThat(configuration("t").getConfig()).isEqualTo(TABLE);
         assertThat(configuration("none").getStatus()).isEqualTo(KeyValueTableConfigResponse.Status.TABLE_NOT_FOUND);
         assertThat(configuration("").getStatus()).isEqualTo(KeyValueTableConfigResponse.Status.TABLE_NOT_FOUND);
+    }
+
+    @Test
+    void promisesDeduplicationOnlyAfterUpgrade() {
+        create(TABLE);
+        assertThat(configuration("t").getDeduplicatesUpdates()).isTrue();
+        controller.setFeatureLevel(FeatureLevel.V0_4);
+        assertThat(configuration("t").getDeduplicatesUpdates()).isFalse();
     }
 
     @Test

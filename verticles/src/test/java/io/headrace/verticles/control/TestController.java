@@ -22,6 +22,7 @@ import io.headrace.engine.streams.api.StreamReply;
 import io.headrace.engine.streams.api.StreamsOptions;
 import io.headrace.security.AccessService;
 import io.headrace.testkit.log.InMemoryLogStore;
+import io.headrace.verticles.host.FeatureLevel;
 import io.headrace.verticles.host.HostOptions;
 import io.headrace.verticles.host.PartitionHost;
 import io.headrace.verticles.host.PartitionRouter;
@@ -63,6 +64,8 @@ public final class TestController implements AutoCloseable {
     private final LogStore logs = new InMemoryLogStore();
     private final PartitionHost host;
     private final GrpcClient client;
+    private final PartitionRouter<SegmentCommand, SegmentReply> segments =
+            PartitionRouter.ofSegments(PartitionRouter.evenTable(1));
     private final PartitionRouter<StreamCommand, StreamReply> streams =
             PartitionRouter.ofScopes(PartitionRouter.evenTable(STREAMS));
     private final Context context;
@@ -94,8 +97,6 @@ public final class TestController implements AutoCloseable {
         host = await(PartitionHost.start(vertx, 2, HostOptions.DEFAULT, (name, cause) -> {}));
         client = GrpcClient.client(vertx);
         context = vertx.getOrCreateContext();
-        PartitionRouter<SegmentCommand, SegmentReply> segments =
-                PartitionRouter.ofSegments(PartitionRouter.evenTable(1));
         segments.setLocal(
                 0,
                 host.open(
@@ -136,6 +137,11 @@ public final class TestController implements AutoCloseable {
                 ListenerTls.OFF);
         deployment = await(vertx.deployVerticle(verticle));
         port = verticle.port();
+    }
+
+    void setFeatureLevel(FeatureLevel level) {
+        segments.setFeatureLevel(() -> level);
+        streams.setFeatureLevel(() -> level);
     }
 
     /** Returns the {@code streams} partitions, for testing other listeners. */

@@ -2,8 +2,7 @@
 package io.headrace.mirror.remote;
 
 import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
-import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
+import io.headrace.client.internal.wire.StoreConnectionPool.UpdateFactory;
 import io.headrace.codecs.wire.FailureReply.SegmentIsTruncated;
 import io.headrace.codecs.wire.MirrorTableClaim;
 import io.headrace.codecs.wire.TableReply.TableEntriesUpdated;
@@ -119,7 +118,8 @@ final class TableSegmentCopier {
         }
         return batch.isEmpty()
                 ? Future.succeededFuture()
-                : update((id, token) -> new UpdateTableEntries(id, segment, token, batch, fencingToken))
+                : update((id, token, updateId) ->
+                                new UpdateTableEntries(id, segment, token, batch, fencingToken, updateId))
                         .compose(done -> put(entries));
     }
 
@@ -128,16 +128,17 @@ final class TableSegmentCopier {
                 keys.stream().map(TableSegmentCopier::unconditional).toList();
         return batch.isEmpty()
                 ? Future.succeededFuture()
-                : update((id, token) -> new RemoveTableKeys(id, segment, token, batch, fencingToken));
+                : update((id, token, updateId) ->
+                        new RemoveTableKeys(id, segment, token, batch, fencingToken, updateId));
     }
 
     private static TableKey unconditional(TableKey key) {
         return new TableKey(key.data(), TableKey.NO_VERSION);
     }
 
-    private Future<Void> update(RequestFactory request) {
+    private Future<Void> update(UpdateFactory request) {
         differed = true;
-        return stores.request(segment, Purpose.TABLE_UPDATE, request).compose(reply -> {
+        return stores.updateTable(segment, request).compose(reply -> {
             if (reply instanceof TableEntriesUpdated || reply instanceof TableKeysRemoved) {
                 return Future.succeededFuture();
             }

@@ -69,10 +69,23 @@ public final class TableCalls {
     }
 
     public Future<TableConfiguration> configuration(TableName table) {
+        return describe(table).map(Description::settings);
+    }
+
+    /**
+     * A table's settings, and what its server guarantees.
+     *
+     * @param deduplicatesUpdates false if a node may execute each attempt of an update, as Pravega and version 0.4.0 do
+     */
+    public record Description(TableConfiguration settings, boolean deduplicatesUpdates) {}
+
+    public Future<Description> describe(TableName table) {
         return controller
                 .call("getKeyValueTableConfiguration", info(table), KeyValueTableConfigResponse.getDefaultInstance())
                 .compose(reply -> switch (reply.getStatus()) {
-                    case SUCCESS -> Future.succeededFuture(configuration(reply.getConfig()));
+                    case SUCCESS ->
+                        Future.succeededFuture(
+                                new Description(configuration(reply.getConfig()), reply.getDeduplicatesUpdates()));
                     case TABLE_NOT_FOUND -> Future.failedFuture(tableNotFound(table));
                     default -> Future.failedFuture(ScopeCalls.unspecifiedFailure("describe table " + table));
                 });

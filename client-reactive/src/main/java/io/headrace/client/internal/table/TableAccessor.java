@@ -16,13 +16,14 @@ import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
 import io.headrace.client.TablePut;
 import io.headrace.client.TableRemoval;
+import io.headrace.client.TableUpdateId;
 import io.headrace.client.TableVersion;
 import io.headrace.client.UnavailableException;
 import io.headrace.client.internal.LoopResources;
 import io.headrace.client.internal.table.TableLayout.Partition;
 import io.headrace.client.internal.wire.StoreConnectionPool;
-import io.headrace.client.internal.wire.StoreConnectionPool.Purpose;
 import io.headrace.client.internal.wire.StoreConnectionPool.RequestFactory;
+import io.headrace.client.internal.wire.StoreConnectionPool.UpdateFactory;
 import io.headrace.codecs.wire.FailureReply.NoSuchSegment;
 import io.headrace.codecs.wire.FailureReply.TableKeyBadVersion;
 import io.headrace.codecs.wire.FailureReply.TableKeyDoesNotExist;
@@ -35,6 +36,7 @@ import io.headrace.codecs.wire.TableRequest;
 import io.headrace.codecs.wire.TableRequest.ReadTable;
 import io.headrace.codecs.wire.TableRequest.ReadTableKeys;
 import io.headrace.codecs.wire.TableRequest.RemoveTableKeys;
+import io.headrace.codecs.wire.TableRequest.UpdateId;
 import io.headrace.codecs.wire.TableRequest.UpdateTableEntries;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -223,8 +225,10 @@ public final class TableAccessor<K, V> {
     }
 
     /** See {@link io.headrace.client.KeyValueTable#putAll}. */
-    public Single<List<TableVersion>> put(List<TablePut<K, V>> puts) {
-        return resources.loop().single(() -> puts.stream().map(this::serialize).toList(), this::sendPuts);
+    public Single<List<TableVersion>> put(List<TablePut<K, V>> puts, @Nullable TableUpdateId givenId) {
+        return resources
+                .loop()
+                .single(() -> puts.stream().map(this::serialize).toList(), serialized -> sendPuts(serialized, givenId));
     }
 
     private TablePut<TableKey, byte[]> serialize(TablePut<K, V> put) {
@@ -242,7 +246,8 @@ public final class TableAccessor<K, V> {
         return TableKey.of(copies.deserialize(shared.primary()), copies.deserialize(shared.secondary()));
     }
 
-    private Future<List<TableVersion>> sendPuts(List<TablePut<TableKey, byte[]>> puts) {
+    private Future<List<TableVersion>> sendPuts(
+            List<TablePut<TableKey, byte[]>> puts, @Nullable TableUpdateId givenId) {
         if (puts.isEmpty()) {
             return Future.succeededFuture(List.of());
         }
@@ -262,7 +267,8 @@ public final class TableAccessor<K, V> {
             String segment = partition.segment();
             return sendUpdate(
                             batch,
-                            (id, token) -> new UpdateTableEntries(id, segment, token, entries, -1),
+                            givenId,
+                            (id, token, updateId) -> new UpdateTableEntries(id, segment, token, entries, -1, updateId),
                             TableEntriesUpdated.class)
                     .map(updated -> updated.updatedVersions().stream()
                             .map(version -> new TableVersion(partition.id(), version))
@@ -271,13 +277,15 @@ public final class TableAccessor<K, V> {
     }
 
     /** See {@link io.headrace.client.KeyValueTable#removeAll}. */
-    public Completable remove(List<TableRemoval<K>> removals) {
+    public Completable remove(List<TableRemoval<K>> removals, @Nullable TableUpdateId givenId) {
         return resources
                 .loop()
-                .completable(() -> removals.stream().map(this::serialize).toList(), this::sendRemovals);
+                .completable(
+                        () -> removals.stream().map(this::serialize).toList(),
+                        serialized -> sendRemovals(serialized, givenId));
     }
 
-    private Future<Void> sendRemovals(List<TableRemoval<TableKey>> removals) {
+    private Future<Void> sendRemovals(List<TableRemoval<TableKey>> removals, @Nullable TableUpdateId givenId) {
         if (removals.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -289,7 +297,8 @@ public final class TableAccessor<K, V> {
             String segment = batch.partition().segment();
             return sendUpdate(
                             batch,
-                            (id, token) -> new RemoveTableKeys(id, segment, token, removed, -1),
+                            givenId,
+                            (id, token, updateId) -> new RemoveTableKeys(id, segment, token, removed, -1, updateId),
                             TableKeysRemoved.class)
                     .mapEmpty();
         });
@@ -300,43 +309,52 @@ public final class TableAccessor<K, V> {
                 Arrays.copyOf(stored, tableLayout.settings().primaryKeyBytes()));
     }
 
-    private <R extends Reply> Future<R> sendUpdate(UpdateBatch batch, RequestFactory request, Class<R> expected) {
+    private <R extends Reply> Future<R> sendUpdate(
+            UpdateBatch batch, @Nullable TableUpdateId givenId, UpdateFactory update, Class<R> expected) {
         if (bytesInFlight > 0 && bytesInFlight + batch.bytes > MAX_BYTES_IN_FLIGHT) {
             return Future.failedFuture(
                     new OverloadedException("in-flight limit of " + MAX_BYTES_IN_FLIGHT + " bytes for table " + table
                             + " would be exceeded: " + bytesInFlight + " bytes already in flight"));
         }
         bytesInFlight += batch.bytes;
-        return send(batch.partition().segment(), Purpose.TABLE_UPDATE, request, expected)
+        String segment = batch.partition().segment();
+        int[] attempts = new int[1];
+        UpdateFactory counted = (id, token, updateId) -> {
+            attempts[0]++;
+            return update.create(id, token, updateId);
+        };
+        Future<Reply> sent = givenId == null
+                ? resources.stores().updateTable(segment, counted)
+                : resources.stores().updateTable(segment, new UpdateId(givenId.writer(), givenId.sequence()), counted);
+        return sent.compose(reply -> reply instanceof TableKeyBadVersion || reply instanceof TableKeyDoesNotExist
+                        ? Future.<R>failedFuture(conditionError(batch.tableLayout, attempts[0] > 1))
+                        : expect(expected, reply))
                 .onComplete(ignored -> bytesInFlight -= batch.bytes);
     }
 
-    <R extends Reply> Future<R> send(String segment, RequestFactory request, Class<R> expected) {
-        return send(segment, Purpose.REQUEST, request, expected);
-    }
-
-    /** Sends a request with retries. If a retry fails its condition, an earlier attempt may have applied the update. */
-    private <R extends Reply> Future<R> send(String segment, Purpose use, RequestFactory request, Class<R> expected) {
-        int[] attempts = new int[1];
-        return resources
-                .stores()
-                .request(segment, use, (id, token) -> {
-                    attempts[0]++;
-                    return request.create(id, token);
-                })
-                .compose(reply -> expected.isInstance(reply)
-                        ? Future.succeededFuture(expected.cast(reply))
-                        : Future.failedFuture(toError(reply, attempts[0] > 1)));
-    }
-
-    private HeadraceException toError(Reply reply, boolean wasRetried) {
-        if (reply instanceof TableKeyBadVersion || reply instanceof TableKeyDoesNotExist) {
-            return wasRetried
-                    ? new UnavailableException(
-                            "no response to an update of table " + table + "; the update may have been applied")
-                    : new ConflictException("conditional update of table " + table
-                            + " failed: a key has a different version, already exists or does not exist");
+    /** A server that executes every attempt fails the condition of a retry if an earlier attempt has applied the update. */
+    private HeadraceException conditionError(TableLayout tableLayout, boolean wasRetried) {
+        if (wasRetried && !tableLayout.deduplicatesUpdates()) {
+            layout = null; // the cluster may have completed its upgrade
+            return new UnavailableException(
+                    "no response to an update of table " + table + "; the update may have been applied");
         }
+        return new ConflictException("conditional update of table " + table
+                + " failed: a key has a different version, already exists or does not exist");
+    }
+
+    /** Sends a read request with retries. */
+    <R extends Reply> Future<R> send(String segment, RequestFactory request, Class<R> expected) {
+        return resources.stores().request(segment, request).compose(reply -> expect(expected, reply));
+    }
+
+    private <R extends Reply> Future<R> expect(Class<R> expected, Reply reply) {
+        return expected.isInstance(reply)
+                ? Future.succeededFuture(expected.cast(reply))
+                : Future.failedFuture(toError(reply));
+    }
+
+    private HeadraceException toError(Reply reply) {
         if (reply instanceof NoSuchSegment) {
             layout = null; // a recreated table may have a different layout
             return new NotFoundException("table " + table + " does not exist");

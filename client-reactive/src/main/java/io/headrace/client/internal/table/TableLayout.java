@@ -21,8 +21,10 @@ import java.util.List;
  * Maps a table's keys to partitions and defines the stored key format: the primary key followed by the secondary key.
  *
  * @param isPadded see {@link io.headrace.client.TableKeySerializer#isPadded}
+ * @param deduplicatesUpdates see {@link TableCalls.Description}
  */
-record TableLayout(TableConfiguration settings, KeyRangeMap<Partition> partitions, boolean isPadded) {
+record TableLayout(
+        TableConfiguration settings, KeyRangeMap<Partition> partitions, boolean isPadded, boolean deduplicatesUpdates) {
 
     /** A table segment. */
     record Partition(long id, String segment) {}
@@ -54,12 +56,13 @@ record TableLayout(TableConfiguration settings, KeyRangeMap<Partition> partition
 
     static Future<TableLayout> of(LoopResources resources, TableName table, boolean isPadded) {
         TableCalls calls = new TableCalls(resources.controller());
-        return calls.configuration(table)
-                .compose(settings -> calls.segments(table)
+        return calls.describe(table)
+                .compose(description -> calls.segments(table)
                         .map(segments -> new TableLayout(
-                                settings,
+                                description.settings(),
                                 KeyRangeMap.of(segments, segment -> partition(table, segment.id())),
-                                isPadded)));
+                                isPadded,
+                                description.deduplicatesUpdates())));
     }
 
     private static Partition partition(TableName table, long id) {

@@ -28,6 +28,7 @@ import io.headrace.codecs.wire.RejectionNotice;
 import io.headrace.codecs.wire.Reply;
 import io.headrace.codecs.wire.Request;
 import io.headrace.codecs.wire.SegmentRequest.UpdateSegmentAttribute;
+import io.headrace.codecs.wire.TableRequest.UpdateId;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.net.HostAndPort;
@@ -105,6 +106,7 @@ public final class StoreConnectionPool {
     private final Duration deadline;
     private final @Nullable DelegationTokenCache tokens;
     private final Map<Key, PooledConnection> pool = new HashMap<>();
+    private final UpdateIdAllocator updateIds = new UpdateIdAllocator();
 
     /** The silent nodes for which a lookup is in progress. */
     private final Set<HostAndPort> suspects = new HashSet<>();
@@ -297,6 +299,22 @@ public final class StoreConnectionPool {
                                 ? Future.<Reply>failedFuture(toError(segment, reply))
                                 : Future.succeededFuture(reply))
                         .onFailure(cause -> invalidateOwner(segment)));
+    }
+
+    /** Creates a table update with the given IDs and delegation token. Called again for each retry. */
+    @FunctionalInterface
+    public interface UpdateFactory {
+        Request create(long requestId, String token, UpdateId updateId);
+    }
+
+    /** Sends a table update with retries, which all have the same new update ID. */
+    public Future<Reply> updateTable(String segment, UpdateFactory update) {
+        return updateIds.withId(segment, updateId -> updateTable(segment, updateId, update));
+    }
+
+    /** Sends a table update with retries, under an ID that the caller has chosen. */
+    public Future<Reply> updateTable(String segment, UpdateId updateId, UpdateFactory update) {
+        return request(segment, Purpose.TABLE_UPDATE, (id, token) -> update.create(id, token, updateId));
     }
 
     /** Sends a request with retries. A reply of an unexpected type is converted to a failure by {@link #toError}. */

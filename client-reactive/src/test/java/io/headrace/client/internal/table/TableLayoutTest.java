@@ -22,7 +22,8 @@ final class TableLayoutTest {
             KeyRangeMap.of(
                     List.of(new StreamSegment(0, 0, 0.5), new StreamSegment(1, 0.5, 1)),
                     segment -> new Partition(segment.id(), "s/t_kvtable/" + segment.id() + ".#epoch.0")),
-            false);
+            false,
+            true);
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);

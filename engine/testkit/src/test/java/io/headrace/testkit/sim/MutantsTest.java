@@ -235,6 +235,24 @@ class MutantsTest {
         });
     }
 
+    @Test
+    void detectsRepeatedTableUpdates() {
+        assertTablesMutantDetected(() -> new ForwardingMachine<>(segments()) {
+            @Override
+            public void execute(
+                    SegmentCommand command,
+                    ReplyTo<? super SegmentReply> replyTo,
+                    Turn<SegmentCommand, SegmentReply> turn) {
+                super.execute(
+                        command instanceof SegmentCommand.UpdateTableOnce update
+                                ? new SegmentCommand.TableOperation(update.segment(), update.change())
+                                : command,
+                        replyTo,
+                        turn);
+            }
+        });
+    }
+
     private static SegmentsMachine segments() {
         return SimulatedTier.untiered();
     }

@@ -15,11 +15,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 
-/** Reads and updates keys, one call at a time. Most updates are conditional on the last observed version. */
+/**
+ * Reads and updates keys, one call at a time. Most updates are conditional on the last observed version. Every second client numbers
+ * its updates and repeats them until it has a result. The history has one call for all attempts, so only one may take effect.
+ */
 final class TableClient {
     private static final int MAX_DELAY_MICROS = 600;
     private static final int MAX_INTERVAL_MICROS = 1_500;
+    private static final int WRITERS = 16;
+
+    private record Call(String table, int group, TableCommand command, SegmentCommand request, long invoked) {}
 
     private final TablesEnvironment world;
     private final int number;
@@ -28,6 +35,7 @@ final class TableClient {
     private final Map<String, Long> knownVersions = new TreeMap<>();
 
     private int values;
+    private long sequence;
     private boolean busy;
     private boolean audited;
 
@@ -120,29 +128,62 @@ final class TableClient {
             int group,
             TableCommand command) {
         busy = true;
-        long invoked = world.nextTimestamp();
-        schedule(() -> owner.submit(new SegmentCommand.TableOperation(table, command), new ReplyTo<>() {
+        SegmentCommand request = number % 2 == 1 && command instanceof TableCommand.Change change
+                ? new SegmentCommand.UpdateTableOnce(table, change, writer(), ++sequence)
+                : new SegmentCommand.TableOperation(table, command);
+        attempt(owner, new Call(table, group, command, request, world.nextTimestamp()));
+    }
+
+    /** Enough writers to move the attributes of some tables to rows. */
+    private UUID writer() {
+        return new UUID(number, world.random.nextInt(WRITERS));
+    }
+
+    private void attempt(SimulatedPartition<SegmentCommand, SegmentReply>.Owner owner, Call call) {
+        boolean isNumbered = call.request() instanceof SegmentCommand.UpdateTableOnce;
+        schedule(() -> owner.submit(call.request(), new ReplyTo<>() {
             @Override
             public void reply(SegmentReply reply) {
                 schedule(() -> {
-                    busy = false;
-                    if (!(reply instanceof SegmentReply.TableResult of)) {
-                        throw world.simulation.violation(
-                                "unexpected reply to " + command + " on " + table + ": " + reply);
+                    if (isNumbered && world.random.nextInt(4) == 0) {
+                        retry(call); // the connection has lost the reply
+                    } else {
+                        complete(call, reply);
                     }
-                    world.recordReply(table, group, command, of.reply(), invoked);
-                    updateKnownVersions(table, command, of.reply());
                 });
             }
 
             @Override
             public void lost(String reason) {
                 schedule(() -> {
-                    busy = false;
-                    world.recordUnknownOutcome(table, group, command, invoked);
+                    if (isNumbered) {
+                        world.retriesAfterFailover++;
+                        retry(call);
+                    } else {
+                        busy = false;
+                        world.recordUnknownOutcome(call.table(), call.group(), call.command(), call.invoked());
+                    }
                 });
             }
         }));
+    }
+
+    private void retry(Call call) {
+        var owner = world.owner();
+        if (owner == null) {
+            world.simulation.after(MAX_INTERVAL_MICROS, () -> retry(call));
+        } else {
+            attempt(owner, call);
+        }
+    }
+
+    private void complete(Call call, SegmentReply reply) {
+        busy = false;
+        if (!(reply instanceof SegmentReply.TableResult of)) {
+            throw world.simulation.violation("unexpected reply to " + call.request() + ": " + reply);
+        }
+        world.recordReply(call.table(), call.group(), call.command(), of.reply(), call.invoked());
+        updateKnownVersions(call.table(), call.command(), of.reply());
     }
 
     private void updateKnownVersions(String table, TableCommand command, TableReply reply) {

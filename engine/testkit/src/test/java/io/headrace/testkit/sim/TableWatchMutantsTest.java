@@ -167,8 +167,11 @@ class TableWatchMutantsTest {
             if (reply instanceof SegmentReply.TableResult result
                     && result.reply() instanceof TableReply.Stored stored) {
                 Iterator<Long> versions = stored.versions().iterator();
-                for (TableEntry entry :
-                        ((TableCommand.Put) ((SegmentCommand.TableOperation) command).command()).entries()) {
+                for (TableEntry entry : ((TableCommand.Put)
+                                (command instanceof SegmentCommand.UpdateTableOnce update
+                                        ? update.change()
+                                        : ((SegmentCommand.TableOperation) command).command()))
+                        .entries()) {
                     onStored(command.segment(), new TableEntry(entry.key(), versions.next(), entry.value()));
                 }
             }

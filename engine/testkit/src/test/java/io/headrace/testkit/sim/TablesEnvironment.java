@@ -40,6 +40,7 @@ final class TablesEnvironment {
     private long logicalTime;
     private boolean finishing;
     long incompleteCalls;
+    long retriesAfterFailover;
 
     TablesEnvironment(Simulation simulation, SimulatedPartition<SegmentCommand, SegmentReply> partition) {
         this.simulation = simulation;

@@ -12,7 +12,7 @@ class TablesSimulationTest {
     @Test
     @Seeded
     void keepsCallsLinearizableAndViewsEqualToTable() {
-        long[] totals = new long[4];
+        long[] totals = new long[5];
         Seeds seeds = SimulationRunner.run(1, 7, seed -> {
             TablesSimulation run = new TablesSimulation(seed);
             run.run();
@@ -20,9 +20,10 @@ class TablesSimulationTest {
             totals[1] += run.world.incompleteCalls;
             totals[2] += run.cluster.partition.recoveries();
             totals[3] += run.watchers.get(0).snapshots - 1;
+            totals[4] += run.world.retriesAfterFailover;
         });
         seeds.assertCoverage(() -> assertThat(totals)
-                .as("calls, incomplete calls, recoveries, repeated snapshots")
+                .as("calls, incomplete calls, recoveries, repeated snapshots, retries after a failover")
                 .doesNotContain(0));
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.headrace.client.Administration;
 import io.headrace.client.ByteStreamWriter;
 import io.headrace.client.ClientOptions;
+import io.headrace.client.ConflictException;
 import io.headrace.client.Event;
 import io.headrace.client.EventStore;
 import io.headrace.client.EventWriter;
@@ -91,6 +92,7 @@ final class ReconnectTest {
     private static final int SEGMENT_ATTRIBUTE_UPDATED = 37;
     private static final int TABLE_ENTRIES_UPDATED = 75;
     private static final int TABLE_KEYS_REMOVED = 77;
+    private static final int TABLE_KEY_BAD_VERSION = 82;
 
     @TempDir
     static Path data;
@@ -440,36 +442,56 @@ final class ReconnectTest {
     }
 
     @Test
-    void reportsUnknownOutcomeOfConditionalTableUpdateAfterLostResponse() {
+    void returnsResultOfConditionalTableUpdateAfterLostResponse() {
         KeyValueTable<String, String> table = table("conditional");
 
-        loseResponse(TABLE_ENTRIES_UPDATED, table.putIfAbsent("k", "a")).assertFailure(UnavailableException.class);
+        loseResponse(TABLE_ENTRIES_UPDATED, table.putIfAbsent("k", "a"))
+                .assertResult(table.get("k").blockingGet().version());
         TableEntry<String, String> inserted = table.get("k").blockingGet();
         assertThat(inserted.value()).isEqualTo("a");
 
         loseResponse(TABLE_ENTRIES_UPDATED, table.putIfVersion("k", "b", inserted.version()))
-                .assertFailure(UnavailableException.class);
+                .assertResult(table.get("k").blockingGet().version());
         TableEntry<String, String> updated = table.get("k").blockingGet();
         assertThat(updated.value()).isEqualTo("b");
 
+        loseResponse(TABLE_KEY_BAD_VERSION, table.putIfAbsent("k", "c")).assertFailure(ConflictException.class);
+
         loseResponse(TABLE_KEYS_REMOVED, table.removeIfVersion("k", updated.version()))
-                .assertFailure(UnavailableException.class);
+                .assertComplete();
         assertThat(table.exists("k").blockingGet()).isFalse();
     }
 
     @Test
-    void repeatsUnconditionalTableUpdateAfterLostResponse() {
+    void appliesUnconditionalTableUpdateOnceAfterLostResponse() {
         KeyValueTable<String, String> table = table("unconditional");
         long first = table.put("k", "a").blockingGet().offset();
         long second = table.put("k", "b").blockingGet().offset();
 
         // Versions are offsets, so they count the updates.
         loseResponse(TABLE_ENTRIES_UPDATED, table.put("k", "c").map(TableVersion::offset))
-                .assertResult(second + 2 * (second - first));
+                .assertResult(second + (second - first));
         assertThat(table.get("k").blockingGet().value()).isEqualTo("c");
 
         loseResponse(TABLE_KEYS_REMOVED, table.remove("k")).assertComplete();
         assertThat(table.exists("k").blockingGet()).isFalse();
+    }
+
+    @Test
+    void appliesConcurrentTableUpdatesOnceAcrossDisconnects() {
+        KeyValueTable<String, String> table = table("concurrent");
+        int puts = 5_000;
+        long first = table.put("k", "a").blockingGet().offset();
+        long second = table.put("k", "a").blockingGet().offset();
+        proxy.scheduleDisconnects(DISCONNECTS, 20_000);
+
+        List<Long> versions = Flowable.range(0, puts)
+                .flatMapSingle(i -> table.put("k", "a").map(TableVersion::offset), false, 100)
+                .toSortedList()
+                .blockingGet();
+
+        assertThat(proxy.remainingDisconnects()).isZero();
+        assertThat(versions).doesNotHaveDuplicates().endsWith(second + puts * (second - first));
     }
 
     /** The server rejects a position before the last one of the same name, which shows what the writer reports. */

@@ -221,8 +221,15 @@ final class ExternalClientsIT {
 
             forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
             assertThat(page.evaluate(script("table.put('k', 'a', { ifAbsent: true })")))
-                    .isEqualTo("status 412");
+                    .isEqualTo("resolved");
+            assertThat(forwarder.hasLostResponses()).isTrue();
             assertThat(table.get("k").blockingGet().value()).isEqualTo("a");
+
+            forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
+            String version = table.get("k").blockingGet().version().toString();
+            assertThat(page.evaluate(script("table.remove('k', { ifVersion: '" + version + "' })")))
+                    .isEqualTo("resolved");
+            assertThat(forwarder.hasLostResponses()).isTrue();
 
             forwarder.loseResponse(ExternalClientsIT::isSuccessExceptPreflight);
             assertThat(
@@ -256,6 +263,9 @@ final class ExternalClientsIT {
                         request("PUT", "kvtables/t/entries/k").header("If-None-Match", "*")))
                 .isEqualTo(412);
         assertThat(table.get("k").blockingGet().value()).isEqualTo("a");
+        assertThat(repeatAfterLostResponse(request("PUT", "kvtables/t/entries/n?writer=w&sequence=1")
+                        .header("If-None-Match", "*")))
+                .isEqualTo(204);
     }
 
     private HttpRequest.Builder request(String method, String path) {

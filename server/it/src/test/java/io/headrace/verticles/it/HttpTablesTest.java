@@ -107,6 +107,25 @@ final class HttpTablesTest extends GatewayTest {
         assertStatus(400, put(apple, "1", "If-None-Match", etag(first)));
     }
 
+    @Test
+    void appliesNumberedUpdateOnce() throws Exception {
+        createTable("stock", 5, 0);
+        String apple = entry("stock", "apple");
+        String first = etag(put(apple + "?writer=w&sequence=1", "12"));
+        assertStatus(204, put(apple + "?writer=other&sequence=1", "11"));
+        assertThat(etag(put(apple + "?writer=w&sequence=1", "12"))).isEqualTo(first);
+        assertThat(read(apple).body()).isEqualTo("11");
+
+        assertStatus(204, delete(apple + "?writer=w&sequence=2"));
+        assertStatus(204, put(apple, "10"));
+        assertStatus(204, delete(apple + "?writer=w&sequence=2"));
+        assertStatus(400, put(apple + "?writer=w&sequence=1", "12"));
+        for (String wrong : List.of("?writer=w", "?sequence=3", "?writer=w&sequence=0")) {
+            assertStatus(400, put(apple + wrong, "1"));
+        }
+        assertThat(read(apple).body()).isEqualTo("10");
+    }
+
     /** Covers paths both before and after normalization by a client or proxy. */
     @Test
     void rejectsDotAndEmptyPathSegments() throws Exception {

@@ -12,20 +12,26 @@ import io.headrace.client.KeyValueTable;
 import io.headrace.client.NotFoundException;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamIdentity;
+import io.headrace.client.TableCondition;
 import io.headrace.client.TableConfiguration;
 import io.headrace.client.TableEntry;
 import io.headrace.client.TableKey;
 import io.headrace.client.TableKeySerializer;
 import io.headrace.client.TableName;
+import io.headrace.client.TablePut;
+import io.headrace.client.TableRemoval;
+import io.headrace.client.TableUpdateId;
 import io.headrace.client.TableVersion;
 import io.headrace.formats.HttpErrorMapper;
 import io.headrace.formats.JsonBody;
 import io.headrace.formats.ProblemException;
 import io.headrace.security.Operation;
+import io.headrace.security.Principal;
 import io.headrace.verticles.gateway.ApiRouter;
 import io.headrace.verticles.gateway.DataOptions;
 import io.headrace.verticles.gateway.HttpAuthHandler;
 import io.headrace.verticles.gateway.HttpResponses;
+import io.headrace.verticles.gateway.QueryParameters;
 import io.headrace.verticles.gateway.RequestAdmission;
 import io.headrace.verticles.gateway.TableParameters;
 import io.headrace.verticles.vertx.Channels;
@@ -45,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * HTTP routes for key-value tables, except for listing them. Keys are passed in the path or query, and values in the
  * body. Versions are exposed as an {@code ETag}, for conditional updates with {@code If-Match} and
- * {@code If-None-Match}.
+ * {@code If-None-Match}. An update with the parameters {@code writer} and {@code sequence} can be repeated on any node.
  */
 public final class TableRoutes {
     static final String TABLES = "/v1/scopes/:scope/kvtables";
@@ -319,26 +326,44 @@ public final class TableRoutes {
             throw ProblemException.badRequest("If-Match and If-None-Match cannot be combined");
         }
         KeyValueTable<TableKey, byte[]> table = openTable(context).padded();
+        TableCondition condition = ifNone != null ? TableCondition.absent() : condition(expected);
+        TableUpdateId id = updateId(context);
         return bodyReader
                 .read(context, body -> {
-                    byte[] value = body.getBytes();
-                    Single<TableVersion> put = ifNone != null
-                            ? table.putIfAbsent(key, value)
-                            : expected != null ? table.putIfVersion(key, value, expected) : table.put(key, value);
-                    return RxFutureAdapter.toFuture(loop, put);
+                    var puts = List.of(new TablePut<>(key, body.getBytes(), condition));
+                    return RxFutureAdapter.toFuture(loop, id == null ? table.putAll(puts) : table.putAll(puts, id));
                 })
-                .onSuccess(version -> {
-                    context.response().putHeader("ETag", etag(version));
+                .onSuccess(versions -> {
+                    context.response().putHeader("ETag", etag(versions.get(0)));
                     noContent(context);
                 });
     }
 
     private Future<?> remove(RoutingContext context) {
-        TableKey key = key(context);
-        TableVersion expected = expectedVersion(context);
+        var removals = List.of(new TableRemoval<>(key(context), condition(expectedVersion(context))));
+        TableUpdateId id = updateId(context);
         KeyValueTable<TableKey, byte[]> table = openTable(context).padded();
-        Completable removal = expected == null ? table.remove(key) : table.removeIfVersion(key, expected);
+        Completable removal = id == null ? table.removeAll(removals) : table.removeAll(removals, id);
         return RxFutureAdapter.toFuture(loop, removal.toSingleDefault(true)).onSuccess(removed -> noContent(context));
+    }
+
+    private static TableCondition condition(@Nullable TableVersion expected) {
+        return expected == null ? TableCondition.none() : TableCondition.version(expected);
+    }
+
+    /** Returns null if the request has no writer. Each account and ticket subject has its own writers. */
+    private static @Nullable TableUpdateId updateId(RoutingContext context) {
+        String writer = QueryParameters.get(context, "writer", "");
+        long sequence = QueryParameters.positive(context, "sequence", Long.MAX_VALUE, 0);
+        if (writer.isEmpty() != (sequence == 0)) {
+            throw ProblemException.badField("sequence", "and writer must be specified together");
+        }
+        if (writer.isEmpty()) {
+            return null;
+        }
+        Principal principal = HttpAuthHandler.principalOf(context);
+        String qualified = principal.id().length() + ":" + principal.id() + principal.producerName(writer);
+        return new TableUpdateId(UUID.nameUUIDFromBytes(qualified.getBytes(StandardCharsets.UTF_8)), sequence);
     }
 
     private static TableKey key(RoutingContext context) {
