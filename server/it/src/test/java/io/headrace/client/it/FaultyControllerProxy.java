@@ -14,24 +14,30 @@ import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A proxy for the controller listener that injects faults into one gRPC method. It either forwards calls and drops
- * their responses until healed, or makes the method appear unimplemented.
+ * A proxy for the controller listener that injects faults into one gRPC method. It forwards calls and drops
+ * their responses until healed, or makes the server appear older.
  */
 final class FaultyControllerProxy implements AutoCloseable {
+    private enum Fault {
+        DROP_RESPONSE,
+        UNIMPLEMENTED,
+        CLEAR_LAST_FLAG
+    }
+
     private final Vertx vertx = Vertx.vertx();
     private final HttpClient client = vertx.createHttpClient(
             new HttpClientOptions().setProtocolVersion(HttpVersion.HTTP_2).setHttp2ClearTextUpgrade(false));
     private final AtomicInteger dropped = new AtomicInteger();
     private final URI controller;
     private final String method;
-    private final boolean isUnimplemented;
+    private final Fault fault;
     private final HttpServer server;
     private volatile boolean isHealed;
 
-    private FaultyControllerProxy(URI controller, String method, boolean isUnimplemented) {
+    private FaultyControllerProxy(URI controller, String method, Fault fault) {
         this.controller = controller;
         this.method = method;
-        this.isUnimplemented = isUnimplemented;
+        this.fault = fault;
         this.server = vertx.createHttpServer()
                 .requestHandler(this::forward)
                 .listen(0, "127.0.0.1")
@@ -41,12 +47,17 @@ final class FaultyControllerProxy implements AutoCloseable {
     }
 
     static FaultyControllerProxy droppingResponses(URI controller, String method) {
-        return new FaultyControllerProxy(controller, method, false);
+        return new FaultyControllerProxy(controller, method, Fault.DROP_RESPONSE);
     }
 
     /** Simulates an older server that does not implement the method. */
     static FaultyControllerProxy withoutMethod(URI controller, String method) {
-        return new FaultyControllerProxy(controller, method, true);
+        return new FaultyControllerProxy(controller, method, Fault.UNIMPLEMENTED);
+    }
+
+    /** Simulates an older server that does not set the last field of the method's response, which must be a boolean. */
+    static FaultyControllerProxy withoutLastFlag(URI controller, String method) {
+        return new FaultyControllerProxy(controller, method, Fault.CLEAR_LAST_FLAG);
     }
 
     URI address() {
@@ -58,13 +69,15 @@ final class FaultyControllerProxy implements AutoCloseable {
         return dropped.get();
     }
 
-    /** Stops dropping responses. */
+    /** Stops dropping or changing responses. */
     void heal() {
         isHealed = true;
     }
 
     private void forward(HttpServerRequest request) {
-        String uri = isUnimplemented && matchesMethod(request) ? request.uri() + "OfLaterVersions" : request.uri();
+        String uri = fault == Fault.UNIMPLEMENTED && matchesMethod(request)
+                ? request.uri() + "OfLaterVersions"
+                : request.uri();
         request.body()
                 .compose(body -> client.request(request.method(), controller.getPort(), controller.getHost(), uri)
                         .compose(forwarded -> {
@@ -82,10 +95,13 @@ final class FaultyControllerProxy implements AutoCloseable {
 
     private void respond(HttpServerRequest request, HttpClientResponse upstream, Buffer body) {
         HttpServerResponse response = request.response();
-        if (!isHealed && !isUnimplemented && matchesMethod(request)) {
+        if (!isHealed && fault == Fault.DROP_RESPONSE && matchesMethod(request)) {
             dropped.incrementAndGet();
             response.reset();
             return;
+        }
+        if (!isHealed && fault == Fault.CLEAR_LAST_FLAG && matchesMethod(request)) {
+            body.setByte(body.length() - 1, (byte) 0);
         }
         response.headers().setAll(upstream.headers());
         response.trailers().setAll(upstream.trailers());

@@ -463,6 +463,21 @@ final class ReconnectTest {
     }
 
     @Test
+    void distrustsFailedConditionOfRetriedTableUpdateUntilUpgrade() {
+        table("upgrading").put("k", "a").ignoreElement().blockingAwait();
+        try (FaultyControllerProxy older =
+                        FaultyControllerProxy.withoutLastFlag(controller(), "getKeyValueTableConfiguration");
+                HeadraceClient other = HeadraceClient.connect(older.address())) {
+            KeyValueTable<String, String> table =
+                    other.table(new TableName(SCOPE, "upgrading"), TableKeySerializer.text(), Serializers.utf8());
+
+            loseResponse(TABLE_KEY_BAD_VERSION, table.putIfAbsent("k", "b")).assertFailure(UnavailableException.class);
+            older.heal();
+            loseResponse(TABLE_KEY_BAD_VERSION, table.putIfAbsent("k", "b")).assertFailure(ConflictException.class);
+        }
+    }
+
+    @Test
     void appliesUnconditionalTableUpdateOnceAfterLostResponse() {
         KeyValueTable<String, String> table = table("unconditional");
         long first = table.put("k", "a").blockingGet().offset();

@@ -371,6 +371,19 @@ final class TicketIsolationTest {
     }
 
     @Test
+    void separatesTableWritersByAccountAndSubject() throws Exception {
+        String entry = TABLE + "/entry?key=ann/3";
+        String numbered = entry + "&writer=same&sequence=";
+        String other = "Bearer " + ticket(ADMIN, "other", ANN_GRANTS);
+        admin("PUT", numbered + 9, "admin");
+        bodyOf(send(request("PUT", numbered + 9, "other"), other));
+        assertThat(admin("GET", entry, "")).isEqualTo("other");
+
+        bodyOf(asAnn("PUT", numbered + 1, "ann"));
+        assertThat(admin("GET", entry, "")).isEqualTo("ann");
+    }
+
+    @Test
     void rejectsRenewalThatOmitsKeysInUse() throws Exception {
         try (TestWebSocketPeer peer = socket(ann)) {
             readUntil(peer.send(validMessage(SocketOp.SUBSCRIBE).put("key", "ann/none"))::next, "caughtUp");
