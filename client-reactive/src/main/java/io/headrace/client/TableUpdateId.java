@@ -13,7 +13,11 @@ import java.util.UUID;
  * @param sequence not negative, and higher for each new update of the writer
  */
 public record TableUpdateId(UUID writer, long sequence) {
-    /** @throws IllegalArgumentException if the sequence number is negative */
+    /**
+     * Creates an ID.
+     *
+     * @throws IllegalArgumentException if the sequence number is negative
+     */
     public TableUpdateId {
         Objects.requireNonNull(writer, "writer");
         if (sequence < 0) {

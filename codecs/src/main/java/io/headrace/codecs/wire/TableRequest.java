@@ -30,7 +30,11 @@ public sealed interface TableRequest extends Request {
 
     record GetTableSegmentInfo(long requestId, String segment, String delegationToken) implements TableRequest {}
 
-    /** @param updateId null if the server is to execute every attempt */
+    /**
+     * Stores entries atomically.
+     *
+     * @param updateId null if the server is to execute every attempt
+     */
     record UpdateTableEntries(
             long requestId,
             String segment,
@@ -54,7 +58,11 @@ public sealed interface TableRequest extends Request {
         }
     }
 
-    /** @param updateId null if the server is to execute every attempt */
+    /**
+     * Removes keys atomically.
+     *
+     * @param updateId null if the server is to execute every attempt
+     */
     record RemoveTableKeys(
             long requestId,
             String segment,
