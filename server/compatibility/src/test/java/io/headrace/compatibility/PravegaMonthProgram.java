@@ -7,8 +7,6 @@ import io.pravega.client.EventStreamClientFactory;
 import io.pravega.client.admin.ReaderGroupManager;
 import io.pravega.client.stream.EventRead;
 import io.pravega.client.stream.EventStreamReader;
-import io.pravega.client.stream.EventStreamWriter;
-import io.pravega.client.stream.EventWriterConfig;
 import io.pravega.client.stream.ReaderConfig;
 import io.pravega.client.stream.ReaderGroupConfig;
 import io.pravega.client.stream.Stream;
@@ -26,7 +24,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -41,7 +38,7 @@ final class PravegaMonthProgram implements ClientProgram {
     private final ClientFactoryImpl factory;
     private final ReaderGroupManager groups;
     private final AtomicLong readerClock = new AtomicLong();
-    private final Map<String, EventStreamWriter<String>> writers = new HashMap<>();
+    private final Map<String, RecoveringWriter> writers = new HashMap<>();
     private final Map<String, EventStreamReader<String>> readers = new HashMap<>();
     private long timeoutMillis = MIN_TIMEOUT_MILLIS;
 
@@ -76,19 +73,8 @@ final class PravegaMonthProgram implements ClientProgram {
 
     @Override
     public void write(String stream, List<String> events) {
-        EventStreamWriter<String> writer = writers.computeIfAbsent(
-                Stream.of(stream).getStreamName(),
-                name -> factory.createEventWriter(
-                        name,
-                        new UTF8StringSerializer(),
-                        EventWriterConfig.builder()
-                                .retryAttempts(Integer.MAX_VALUE)
-                                .maxBackoffMillis(500)
-                                .build()));
-        events.stream()
-                .map(event -> writer.writeEvent(event.substring(0, event.indexOf(':')), event))
-                .toList()
-                .forEach(CompletableFuture::join);
+        writers.computeIfAbsent(stream, name -> new RecoveringWriter(factory, Stream.of(name)))
+                .write(events);
     }
 
     @Override

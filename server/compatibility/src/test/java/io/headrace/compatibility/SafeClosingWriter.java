@@ -1,12 +1,13 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.compatibility;
 
+import static io.headrace.compatibility.WriterInternals.field;
+
 import io.pravega.client.segment.impl.SegmentOutputStream;
 import io.pravega.client.segment.impl.SegmentSealedException;
 import io.pravega.client.stream.EventStreamWriter;
 import io.pravega.client.stream.EventWriterConfig;
 import io.pravega.client.stream.impl.SegmentSelector;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,21 +33,10 @@ final class SafeClosingWriter<T> implements EventStreamWriter<T> {
 
     SafeClosingWriter(EventStreamWriter<T> writer) {
         this.writer = writer;
-        flushLock = readField("writeFlushLock");
-        sealLock = readField("writeSealLock");
-        segments = (SegmentSelector) readField("selector");
-        retransmitPool = (ThreadPoolExecutor) readField("retransmitPool");
-    }
-
-    private Object readField(String name) {
-        try {
-            Field field = writer.getClass().getDeclaredField(name);
-            field.setAccessible(true);
-            return field.get(writer);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(
-                    "cannot access writer field " + name + ", expected Pravega client 0.13.0", e);
-        }
+        flushLock = field(writer, "writeFlushLock");
+        sealLock = field(writer, "writeSealLock");
+        segments = (SegmentSelector) field(writer, "selector");
+        retransmitPool = (ThreadPoolExecutor) field(writer, "retransmitPool");
     }
 
     @Override

@@ -96,16 +96,11 @@ final class ClientFleet implements AutoCloseable {
         workload.addReader("JavaScript", new ExternalClient(javaScript, name), Recovery.SEEK);
     }
 
-    void addPravegaReaderAndHttpProducer(StreamWorkload workload) throws Exception {
+    void addPravegaAndHttpClients(StreamWorkload workload) throws Exception {
         StreamName name = workload.stream.name;
-        workload.writers.add(NumberedProducer.http(gateway, name, "http"));
+        workload.writers.addAll(
+                List.of(new ExternalClient(pravega, name), NumberedProducer.http(gateway, name, "http")));
         workload.addReader("Pravega", new ExternalClient(pravega, name), Recovery.CONTINUE);
-    }
-
-    /** This writer can hang in histories that the other clients handle, so its stream has no prepared transactions. */
-    void addPravegaWriter(StreamWorkload workload) {
-        workload.writers.add(new ExternalClient(pravega, workload.stream.name));
-        workload.preparesTransactions = false;
     }
 
     void addEventBusClients(StreamWorkload workload) throws Exception {

@@ -48,6 +48,7 @@ final class MonthDriver implements AutoCloseable {
     private final ClientFleet fleet;
     private final Random random;
     private final List<StreamWorkload> workloads = new ArrayList<>();
+    private final StreamWorkload rescaled;
     private final StreamWorkload consumed;
     private final StreamWorkload fixed;
     private final CheckedReader subscriber;
@@ -72,10 +73,10 @@ final class MonthDriver implements AutoCloseable {
         subscriber = fleet.groupReader(SUBSCRIBER, Retention.BY_CHECKPOINT, consumed.stream);
         consumed.stream.model.onSubscribed();
         Collections.shuffle(workloads, random);
-        fleet.addPravegaReaderAndHttpProducer(workloads.get(0));
+        rescaled = workloads.get(0);
+        fleet.addPravegaAndHttpClients(rescaled);
         fleet.addEventBusClients(workloads.get(1));
         fleet.addReactiveGroupAndProducer(workloads.get(2));
-        fleet.addPravegaWriter(workloads.get(2));
         fleet.addDormantClients(workloads.get(0));
         // Neither its segments nor its events are deleted during the test, so nothing else removes their bookkeeping.
         StreamWorkload longLived = addStream(
@@ -124,6 +125,7 @@ final class MonthDriver implements AutoCloseable {
         playRush(1);
         playRush(2);
         workloads.forEach(StreamWorkload::rollPreparedTransaction);
+        rescaled.rescale();
         int restartStep = mayRestart && day % 4 == 2 ? random.nextInt(LOAD_CURVE.size()) : -1;
         for (int step = 0; step < LOAD_CURVE.size(); step++) {
             for (StreamWorkload workload : workloads) {

@@ -1,16 +1,23 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.month;
 
+import static io.headrace.testkit.waiting.Eventually.eventually;
+
+import io.headrace.client.ConflictException;
 import io.headrace.client.HeadraceClient;
+import io.headrace.client.KeyRange;
 import io.headrace.client.ScalingPolicy;
 import io.headrace.client.StreamConfiguration;
 import io.headrace.client.StreamName;
+import io.headrace.client.StreamSegment;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -29,7 +36,6 @@ final class StreamWorkload {
 
     final StreamAuditor stream;
     final TransactionalWriter transactions;
-    boolean preparesTransactions = true;
 
     /** Readers that stay connected or paused for hours or days. */
     final List<CheckedReader> readers = new ArrayList<>();
@@ -50,7 +56,7 @@ final class StreamWorkload {
     private final HeadraceClient client;
     private final InstantSource clock;
     private final Random random;
-    private final ScalingPolicy scaling;
+    private final StreamConfiguration configuration;
     private final List<Integer> rushesByWeekday = new ArrayList<>(List.of(0, 1, 1, 2));
     private int rushes;
     private int hotKey;
@@ -65,7 +71,7 @@ final class StreamWorkload {
         this.client = client;
         this.clock = clock;
         this.random = random;
-        this.scaling = configuration.scaling();
+        this.configuration = configuration;
         client.administration().createStream(name, configuration).blockingGet();
         stream = new StreamAuditor(name, configuration.retention(), client, clock);
         transactions = new TransactionalWriter(client, name);
@@ -74,7 +80,7 @@ final class StreamWorkload {
     }
 
     private boolean isFixed() {
-        return scaling instanceof ScalingPolicy.Fixed;
+        return configuration.scaling() instanceof ScalingPolicy.Fixed;
     }
 
     void addReader(String kind, ReadingClient reader, CheckedReader.Recovery recovery) throws Exception {
@@ -99,14 +105,15 @@ final class StreamWorkload {
     }
 
     int segments() {
-        return client.administration()
-                .currentSegments(stream.name)
-                .blockingGet()
-                .size();
+        return currentSegments().size();
+    }
+
+    private List<StreamSegment> currentSegments() {
+        return client.administration().currentSegments(stream.name).blockingGet();
     }
 
     boolean hasMerged() {
-        return segments() == scaling.minSegments();
+        return segments() == configuration.scaling().minSegments();
     }
 
     void writeToHotKey(int count) throws Exception {
@@ -136,10 +143,47 @@ final class StreamWorkload {
 
     /** Sometimes commits the transaction of an earlier day, and prepares another. */
     void rollPreparedTransaction() {
-        if (preparesTransactions && rushes != QUIET && random.nextBoolean()) {
+        if (rushes != QUIET && random.nextBoolean()) {
             Instant time = clock.instant();
             stream.model.onStored(transactions.commitPrepared(), time);
             transactions.prepare(stream.model.nextEvents(IntStream.of(PREPARED_KEY, PREPARED_KEY)));
+        }
+    }
+
+    /** Scales the stream as an operator would: manually after a rush, and through its policy on other days with events. */
+    void rescale() {
+        if (rushes > 0) {
+            // The number of choices depends on concurrent merges, and must not affect the later ones.
+            Random choices = new Random(random.nextLong());
+            eventually(stream.name + " is scaled manually", () -> tryScale(choices));
+        } else if (rushes != QUIET) {
+            int count = configuration.scaling().minSegments() + random.nextInt(1, 4);
+            client.administration()
+                    .updateStream(stream.name, configuration.withScaling(new ScalingPolicy.Fixed(count)))
+                    .andThen(client.administration().updateStream(stream.name, configuration))
+                    .blockingAwait();
+        }
+    }
+
+    /** Replaces adjacent segments with up to three new ones, and returns whether the server has accepted that. */
+    private boolean tryScale(Random choices) {
+        List<StreamSegment> current = currentSegments();
+        int from = choices.nextInt(current.size());
+        List<StreamSegment> replaced = current.subList(from, choices.nextInt(from, current.size()) + 1);
+        double low = replaced.get(0).low();
+        double high = replaced.get(replaced.size() - 1).high();
+        List<KeyRange> ranges = new ArrayList<>();
+        for (int remaining = choices.nextInt(1, 4); remaining > 0; remaining--) {
+            double end = remaining == 1 ? high : low + (high - low) / remaining;
+            ranges.add(new KeyRange(low, end));
+            low = end;
+        }
+        Set<Long> ids = replaced.stream().map(StreamSegment::id).collect(Collectors.toSet());
+        try {
+            client.administration().scale(stream.name, ids, ranges).blockingAwait();
+            return true;
+        } catch (ConflictException e) {
+            return false;
         }
     }
 
