@@ -16,22 +16,33 @@ import io.pravega.client.stream.Stream;
 import io.pravega.client.stream.impl.EventStreamWriterImpl;
 import io.pravega.client.stream.impl.SegmentSelector;
 import io.pravega.client.stream.impl.UTF8StringSerializer;
+import io.pravega.common.util.ReusableLatch;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.Timer;
+import java.util.TimerTask;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes events of the form {@code key:number}, and replaces its Pravega writer when that has logged the one defect that
- * the server cannot avoid: it rejects a valid list of successors, and never resends the sealed segment's events. After any
- * other stall, {@link #write} keeps waiting, so that the test fails with a thread dump.
+ * Writes events of the form {@code key:number}, and recovers from the two known stalls of the Pravega writer, which the
+ * server cannot avoid. After any other stall, {@link #write} keeps waiting, so that the test fails with a thread dump.
+ *
+ * <ul>
+ *   <li>The writer logs that it has rejected a list of successors, and never resends the sealed segment's events. It is
+ *       then replaced.
+ *   <li>A flush keeps waiting for a segment that the writer knows to be sealed. The flush holds the writer's lock, so the
+ *       writer cannot be closed. It is woken instead.
+ * </ul>
  */
 final class RecoveringWriter {
     private static final Logger WRITER_LOG = (Logger) LoggerFactory.getLogger(EventStreamWriterImpl.class);
+    private static final long CHECK_INTERVAL_MILLIS = 200;
     private static final EventWriterConfig CONFIG = EventWriterConfig.builder()
             .retryAttempts(Integer.MAX_VALUE)
             .maxBackoffMillis(500)
@@ -39,7 +50,7 @@ final class RecoveringWriter {
 
     private final EventStreamClientFactory factory;
     private final Stream stream;
-    private EventStreamWriter<String> writer;
+    private volatile EventStreamWriter<String> writer;
     private volatile CompletableFuture<Void> stalled = new CompletableFuture<>();
 
     RecoveringWriter(EventStreamClientFactory factory, Stream stream) {
@@ -48,7 +59,7 @@ final class RecoveringWriter {
         AppenderBase<ILoggingEvent> detector = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                if (isKnownDefect(event)) {
+                if (reportsRejectedSuccessors(event)) {
                     stalled.complete(null);
                 }
             }
@@ -56,13 +67,37 @@ final class RecoveringWriter {
         detector.start();
         WRITER_LOG.addAppender(detector);
         writer = open();
+        new Timer("flush watchdog", true)
+                .schedule(
+                        new TimerTask() {
+                            @Override
+                            public void run() {
+                                wakeFlushesOfSealedSegments();
+                            }
+                        },
+                        CHECK_INTERVAL_MILLIS,
+                        CHECK_INTERVAL_MILLIS);
+    }
+
+    /** The client releases this latch itself once it has queued the sealed segment, so repeating that is harmless. */
+    private void wakeFlushesOfSealedSegments() {
+        EventStreamWriter<String> current = writer;
+        Collection<?> queued = (Collection<?>) field(current, "sealedSegmentQueue");
+        ((SegmentSelector) field(current, "selector")).getWriters().forEach((segment, output) -> {
+            Object state = field(output, "state");
+            // A segment whose successors were rejected has left the queue.
+            if (queued.contains(segment)
+                    || (stalled.isDone() && ((AtomicBoolean) field(state, "needSuccessors")).get())) {
+                ((ReusableLatch) field(state, "waitingInflight")).release();
+            }
+        });
     }
 
     private EventStreamWriter<String> open() {
         return factory.createEventWriter(stream.getStreamName(), new UTF8StringSerializer(), CONFIG);
     }
 
-    private boolean isKnownDefect(ILoggingEvent event) {
+    private boolean reportsRejectedSuccessors(ILoggingEvent event) {
         IThrowableProxy failure = event.getThrowableProxy();
         return failure != null
                 && String.valueOf(failure.getMessage()).startsWith("Missing replaced replacement segments")
