@@ -4,10 +4,13 @@ package io.headrace.flink;
 import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.client.EventWriter;
 import io.headrace.client.Serializers;
+import io.headrace.client.StreamName;
 import io.headrace.connector.ScalingHistory;
 import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,6 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.configuration.CheckpointingOptions;
+import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
@@ -28,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares streaming SQL queries that have a watermark with the same queries in batch mode. */
@@ -53,6 +58,7 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
             "SELECT IF(n > 0, 'read', '') FROM (SELECT * FROM a UNION ALL SELECT * FROM b UNION ALL SELECT * FROM events)";
 
     private static final String BOUNDED = ", 'scan.bounded.mode' = 'latest-offset'";
+    private static final String IDLE = ", 'scan.watermark.idle-timeout' = '300ms'";
     private static final String ALIGNED =
             ", 'scan.watermark.alignment.group' = 'GROUP', 'scan.watermark.alignment.max-drift' = '1min',"
                     + " 'scan.watermark.alignment.update-interval' = '20ms'";
@@ -90,6 +96,69 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
         assertThat(counts.stream().mapToInt(Integer::parseInt).sum()).isEqualTo(200_010);
     }
 
+    /** Flink flushes that aggregate neither when a subtask becomes idle nor, without checkpoints, later. */
+    @ParameterizedTest(name = "checkpoints {0}, sealed {1}")
+    @CsvSource({"true, false", "false, false", "false, true"})
+    void countsLastWindowOfSubtaskThatBecomesIdle(boolean hasCheckpoints, boolean isSealed) throws Exception {
+        EventWriter<String> quiet = client.writer(createStream("a", 1), Serializers.utf8());
+        EventWriter<String> busy = client.writer(createStream("b", 1), Serializers.utf8());
+        quiet.writeAll(Flowable.just("{\"n\":0}").repeat(10), event -> "").blockingAwait();
+        if (isSealed) {
+            admin.sealStream(new StreamName(scope, "a")).blockingAwait();
+        }
+        Configuration settings = hasCheckpoints ? rareCheckpoints() : new Configuration();
+        startCounting(settings, isSealed ? "" : IDLE, "SELECT t FROM events");
+
+        awaitFirstWindow(busy);
+
+        assertThat(JobOutputCollector.records(scope).get(0)).isEqualTo("10");
+    }
+
+    @Test
+    void triggersCheckpointToLetWholeSourceBecomeIdle() throws Exception {
+        client.writer(createStream("a", 1), Serializers.utf8())
+                .writeAll(Flowable.just("{\"n\":0}").repeat(10), event -> "")
+                .blockingAwait();
+        EventWriter<String> busy = client.writer(createStream("b", 1), Serializers.utf8());
+        startCounting(rareCheckpoints(), IDLE, "SELECT t FROM a UNION ALL SELECT t FROM b");
+
+        awaitFirstWindow(busy);
+
+        assertThat(JobOutputCollector.records(scope).get(0)).isEqualTo("10");
+    }
+
+    private static Configuration rareCheckpoints() {
+        return settings("").set(CheckpointingOptions.CHECKPOINTING_INTERVAL, Duration.ofDays(10_000));
+    }
+
+    /** Starts a job that collects the number of rows per day. */
+    private void startCounting(Configuration settings, String options, String rows) throws Exception {
+        StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
+        env.setParallelism(2);
+        StreamTableEnvironment sql = StreamTableEnvironment.create(env);
+        createTables(sql, 2, options);
+        sql.createTemporaryView("counted", sql.sqlQuery(rows));
+        sql.toDataStream(sql.sqlQuery("""
+                        SELECT CAST(COUNT(*) AS STRING) FROM TABLE(TUMBLE(TABLE counted, DESCRIPTOR(t), INTERVAL '1' DAY))
+                          GROUP BY window_start, window_end"""))
+                .map(row -> row.<String>getFieldAs(0), Types.STRING)
+                .setParallelism(1)
+                .map(new JobOutputCollector(scope))
+                .setParallelism(1)
+                .sinkTo(new DiscardingSink<>());
+        start(env);
+    }
+
+    /** Writes one event for each day after the first, until a window closes. */
+    private void awaitFirstWindow(EventWriter<String> writer) {
+        eventually(() -> {
+            writer.write("", "{\"n\":" + ++written * 86_400 + "}")
+                    .ignoreElement()
+                    .blockingAwait();
+            return !JobOutputCollector.records(scope).isEmpty();
+        });
+    }
+
     static Stream<Arguments> liveConfigurations() {
         return ScalingHistory.seeds()
                 .boxed()
@@ -104,8 +173,8 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
     void matchesBatchModeDuringScalingAndAfterRestore(
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isUnaligned) throws Exception {
         ScalingHistory history = new ScalingHistory(client, scope, seed);
-        String options = (hasIdleness ? ", 'scan.watermark.idle-timeout' = '300ms'" : "")
-                + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '" + !isUnaligned + "'";
+        String options = (hasIdleness ? IDLE : "") + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '"
+                + !isUnaligned + "'";
         String savepoint = "";
         for (int parallelism : List.of(4, 3)) {
             StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(

@@ -38,11 +38,17 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
     private final Counter bytes;
     private final Counter errors;
     private final RecordBuffer<T> records = new RecordBuffer<>();
+    private long eventCount;
 
     EventEmitter(EventDeserializer<T> deserializer, SourceReaderMetricGroup metrics) {
         this.deserializer = deserializer;
         this.bytes = metrics.getIOMetricGroup().getNumBytesInCounter();
         this.errors = metrics.getNumRecordsInErrorsCounter();
+    }
+
+    /** Returns the number of emitted events. */
+    long eventCount() {
+        return eventCount;
     }
 
     @Override
@@ -63,6 +69,7 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
                 output.collect(record, timestamp.toEpochMilli());
             }
         }
+        eventCount++;
         state.advancePast(event);
     }
 }

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *       successor stays with the reader of the most advanced predecessor.
  *   <li>A reader without segments becomes idle only once a checkpoint covers its last one, because a chained operator may buffer
  *       events until the next watermark or barrier, as SQL's window aggregation does. Until then it follows the slowest segment.
+ *       In a job that is known to buffer events, the same applies to any reader that sends a {@link FlushRequest}.
  *   <li>Flink ignores the hold of rule 1 if all predecessors were idle. If their successor has to wait, all readers therefore hold
  *       back their watermarks until a checkpoint covers the events that were written to it meanwhile ({@link BacklogHold}).
  * </ol>
@@ -55,6 +56,9 @@ final class HandoverPlanner {
 
     /** The readers that have reported a pause since the holds last advanced. */
     private final Set<Integer> pausedReaders = new HashSet<>();
+
+    /** The readers that have sent a {@link FlushRequest}, each with the first checkpoint that started afterwards. */
+    private final Map<Integer, Long> flushCheckpoints = new HashMap<>();
 
     private long completedCheckpoint = -1;
 
@@ -92,6 +96,22 @@ final class HandoverPlanner {
         });
     }
 
+    void onFlushRequested(int reader) {
+        flushCheckpoints.put(reader, NO_CHECKPOINT);
+    }
+
+    /** Returns the segments of the readers that wait for a flush, if there is no active segment for them to follow. */
+    Set<String> awaitingFlush() {
+        if (flushCheckpoints.isEmpty()
+                || entries.values().stream().anyMatch(entry -> entry.phase == Phase.ASSIGNED && !entry.isIdle)) {
+            return Set.of();
+        }
+        return entries.values().stream()
+                .filter(entry -> flushCheckpoints.containsKey(entry.reader))
+                .map(entry -> entry.split.splitId())
+                .collect(Collectors.toSet());
+    }
+
     /** Passes the hold of a finished segment on, because its backlog may continue in the successors. */
     void onSuccessorsFound(LedgerEntry entry) {
         if (entry.backlog != null && !entry.backlog.isRead() && entry.successors != null) {
@@ -119,9 +139,11 @@ final class HandoverPlanner {
             entry.backlog = null;
         }
         readerWatermarks.remove(reader);
+        flushCheckpoints.remove(reader);
     }
 
     void onCheckpointStarted(long checkpointId) {
+        flushCheckpoints.replaceAll((reader, first) -> Math.min(first, checkpointId));
         for (LedgerEntry entry : entries.values()) {
             if (entry.target != NO_READER) {
                 entry.targetCheckpoint = Math.min(entry.targetCheckpoint, checkpointId);
@@ -134,6 +156,7 @@ final class HandoverPlanner {
 
     void onCheckpointCompleted(long checkpointId) {
         completedCheckpoint = Math.max(completedCheckpoint, checkpointId);
+        flushCheckpoints.values().removeIf(first -> first <= checkpointId);
         for (LedgerEntry entry : entries.values()) {
             if (entry.backlog != null && entry.backlog.onCheckpointCompleted(checkpointId)) {
                 entry.backlog = null;
@@ -297,7 +320,7 @@ final class HandoverPlanner {
                 });
             }
         });
-        Set<Integer> unflushed = willFlush ? unflushedReaders() : Set.of();
+        Set<Integer> unflushed = unflushedReaders(willFlush);
         OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
         if (!unflushed.isEmpty() || backlog.isPresent()) {
             // A hold raises the watermark of a reader without active segments, which must not pass the job's.
@@ -355,18 +378,21 @@ final class HandoverPlanner {
     }
 
     /** Returns the readers to which rule 3 applies. */
-    private Set<Integer> unflushedReaders() {
+    private Set<Integer> unflushedReaders(boolean willFlush) {
         Set<Integer> unflushed = new HashSet<>();
         Set<Integer> busy = new HashSet<>();
-        entries.values().forEach(entry -> (entry.phase == Phase.FINISHED ? unflushed : busy).add(entry.reader));
-        unflushed.removeAll(busy);
+        if (willFlush) {
+            entries.values().forEach(entry -> (entry.phase == Phase.FINISHED ? unflushed : busy).add(entry.reader));
+            unflushed.removeAll(busy);
+        }
+        unflushed.addAll(flushCheckpoints.keySet());
         unflushed.retainAll(ledger.readers());
         return unflushed;
     }
 
     /** Returns the streams whose segments a hold follows, and for which {@link #onReport} is therefore needed. */
     Set<String> followedStreams(boolean willFlush) {
-        boolean followsAll = (willFlush && !unflushedReaders().isEmpty())
+        boolean followsAll = !unflushedReaders(willFlush).isEmpty()
                 || backlogHolds().findAny().isPresent();
         return entries.values().stream()
                 .filter(entry -> entry.phase == Phase.UNASSIGNED

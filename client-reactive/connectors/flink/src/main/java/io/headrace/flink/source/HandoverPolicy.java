@@ -2,11 +2,17 @@
 package io.headrace.flink.source;
 
 /**
- * What a job allows the source to do with the successors of a segment.
+ * What a job allows the source to do with its segments and subtasks.
  *
  * @param mayMove whether a successor may go to a subtask that has read none of its predecessors
+ * @param buffersEvents whether an operator keeps a subtask's last events until the next watermark or checkpoint, even if the
+ *     subtask becomes idle
  */
-record HandoverPolicy(KeyOrder keyOrder, boolean mayMove) {
+record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents) {
+
+    HandoverPolicy(KeyOrder keyOrder, boolean mayMove) {
+        this(keyOrder, mayMove, false);
+    }
 
     /** How the source keeps a successor's events from overtaking those of its predecessors. */
     enum KeyOrder {

@@ -66,6 +66,8 @@ public final class HeadraceSourceReader<T>
         this.open = open;
         this.holds = new WatermarkHolds(
                 split -> SourceBacklogTracker.unreadBytes(client.client().administration(), split),
+                emitter::eventCount,
+                () -> context.sendSourceEventToCoordinator(new FlushRequest()),
                 splitFetcherManager.getQueue()::notifyAvailable);
         this.watermarks = settings.watermarksFromWriters()
                 ? new WriterWatermarkTracker(client.client(), splitFetcherManager.getQueue()::notifyAvailable)
@@ -205,8 +207,8 @@ public final class HeadraceSourceReader<T>
             applyHolds();
         } else if (event instanceof WatermarkRequest request) {
             context.sendSourceEventToCoordinator(report(request));
-        } else if (event instanceof InitialAssignmentComplete) {
-            holds.completeStart();
+        } else if (event instanceof InitialAssignmentComplete start) {
+            holds.completeStart(start.buffersEvents());
             applyHolds();
         }
     }
@@ -224,6 +226,7 @@ public final class HeadraceSourceReader<T>
 
     @Override
     public List<SegmentSplit> snapshotState(long checkpoint) {
+        holds.onBarrier();
         List<SegmentSplit> unfinished = super.snapshotState(checkpoint);
         context.sendSourceEventToCoordinator(
                 new CheckpointPositionsEvent(checkpoint, positions(unfinished), positions(finished.values())));

@@ -3,5 +3,9 @@ package io.headrace.flink.source;
 
 import org.apache.flink.api.connector.source.SourceEvent;
 
-/** Sent by the enumerator once a subtask has received its initial assignment, which may be empty. */
-record InitialAssignmentComplete() implements SourceEvent {}
+/**
+ * Sent by the enumerator once a subtask has received its initial assignment, which may be empty.
+ *
+ * @param buffersEvents see {@link HandoverPolicy}
+ */
+record InitialAssignmentComplete(boolean buffersEvents) implements SourceEvent {}

@@ -5,7 +5,6 @@ import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
@@ -37,17 +36,23 @@ final class JobInspector {
     private static final String UNALIGNED =
             "the job takes unaligned checkpoints; disable execution.checkpointing.unaligned.enabled";
 
-    /**
-     * The reasons, each with its remedy, why a handover is unsafe in a job.
-     *
-     * @param toOrder why no checkpoint flushes a subtask's events, or null if any does
-     * @param toMove why a successor must not go to another subtask than those of its predecessors, or null if it may
-     */
-    private record Obstacles(
-            @Nullable String toOrder, @Nullable String toMove, boolean hasCheckpoints) {
+    /** Part of the name of SQL's operator that aggregates windows before the exchange. */
+    private static final String LOCAL_WINDOW_AGGREGATE = "LocalWindowAggregate";
 
-        static Obstacles withoutCheckpoints(String reason) {
-            return new Obstacles(reason, reason, false);
+    /**
+     * The properties of a job. An obstacle is a reason with its remedy.
+     *
+     * @param orderObstacle why no checkpoint flushes a subtask's events, or null if any does
+     * @param moveObstacle why a successor must not go to another subtask than those of its predecessors, or null if it may
+     */
+    private record JobProperties(
+            @Nullable String orderObstacle,
+            @Nullable String moveObstacle,
+            boolean hasCheckpoints,
+            boolean buffersEvents) {
+
+        static JobProperties withoutCheckpoints(String reason, boolean buffersEvents) {
+            return new JobProperties(reason, reason, false, buffersEvents);
         }
     }
 
@@ -70,73 +75,82 @@ final class JobInspector {
     static HandoverPolicy choosePolicy(SplitEnumeratorContext<?> context, SourceSettings settings) {
         boolean isBounded = settings.end() != null;
         boolean isParallel = context.currentParallelism() > 1;
-        Obstacles obstacles = findObstacles(context, isBounded);
-        if (settings.keyOrder() && obstacles.toOrder() != null) {
-            if (isParallel && obstacles.hasCheckpoints()) {
+        JobProperties job = inspect(context, isBounded);
+        if (settings.keyOrder() && job.orderObstacle() != null) {
+            if (isParallel && job.hasCheckpoints()) {
                 throw new SuppressRestartsException(new IllegalStateException("with " + context.currentParallelism()
                         + " subtasks, a merge of segments could reorder the events of a routing key, because "
-                        + obstacles.toOrder() + OPT_OUT));
+                        + job.orderObstacle() + OPT_OUT));
             }
             if (isParallel) {
                 LOG.warn(
                         "The segments {} are read by one subtask, because {}{}",
                         isBounded ? "that share keys" : "of each stream",
-                        obstacles.toOrder(),
+                        job.orderObstacle(),
                         OPT_OUT);
             }
-            return new HandoverPolicy(KeyOrder.BY_SUBTASK, false);
+            return new HandoverPolicy(KeyOrder.BY_SUBTASK, false, job.buffersEvents());
         }
-        if (isParallel && obstacles.toMove() != null) {
-            LOG.warn("The successors of a segment stay with its subtask, because {}", obstacles.toMove());
+        if (isParallel && job.moveObstacle() != null) {
+            LOG.warn("The successors of a segment stay with its subtask, because {}", job.moveObstacle());
         }
         return new HandoverPolicy(
-                settings.keyOrder() ? KeyOrder.BY_CHECKPOINT : KeyOrder.NONE, obstacles.toMove() == null);
+                settings.keyOrder() ? KeyOrder.BY_CHECKPOINT : KeyOrder.NONE,
+                job.moveObstacle() == null,
+                job.buffersEvents());
     }
 
-    private static Obstacles findObstacles(SplitEnumeratorContext<?> context, boolean isBounded) {
+    private static JobProperties inspect(SplitEnumeratorContext<?> context, boolean isBounded) {
         try {
             OperatorCoordinator.Context job = coordinatorContext(context);
             CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
-            if (checkpoints == null || !checkpoints.isPeriodicCheckpointingConfigured()) {
-                return Obstacles.withoutCheckpoints(
-                        "the job takes no checkpoints; enable checkpointing, which needs streaming mode");
-            }
-            Object plans = read(checkpoints, "checkpointPlanCalculator");
-            if (isBounded && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
-                return Obstacles.withoutCheckpoints("the job's checkpoints end with its first task;"
-                        + " enable execution.checkpointing.checkpoints-after-tasks-finish");
-            }
-            List<JobVertex> vertices = ((List<?>) read(plans, "jobVerticesInTopologyOrder"))
-                    .stream()
-                            .map(vertex -> ((ExecutionJobVertex) vertex).getJobVertex())
-                            .toList();
-            return findObstacles(job, vertices, (Boolean) read(checkpoints, "unalignedCheckpointsEnabled"));
+            return checkpoints == null
+                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false)
+                    : inspectStreamingJob(job, checkpoints, isBounded);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            return Obstacles.withoutCheckpoints("the job cannot be inspected (" + e
-                    + "); use a connector release that supports this Flink version");
+            return JobProperties.withoutCheckpoints(
+                    "the job cannot be inspected (" + e + "); use a connector release that supports this Flink version",
+                    true);
         }
     }
 
-    private static Obstacles findObstacles(
-            OperatorCoordinator.Context job, List<JobVertex> vertices, boolean isUnaligned) {
+    private static JobProperties inspectStreamingJob(
+            OperatorCoordinator.Context job, CheckpointCoordinator checkpoints, boolean isBounded)
+            throws ReflectiveOperationException {
         ClassLoader loader = job.getUserCodeClassloader();
-        JobVertex source = vertices.stream()
+        Object plans = read(checkpoints, "checkpointPlanCalculator");
+        List<JobVertex> vertices = ((List<?>) read(plans, "jobVerticesInTopologyOrder"))
+                .stream()
+                        .map(vertex -> ((ExecutionJobVertex) vertex).getJobVertex())
+                        .toList();
+        List<JobVertex> upstream = vertices.stream()
                 .filter(vertex -> vertex.getOperatorIDs().stream()
                         .anyMatch(ids -> ids.getGeneratedOperatorID().equals(job.getOperatorId())))
                 .findFirst()
+                .map(source -> untilExchange(source).toList())
                 .orElseThrow();
-        String toOrder = untilExchange(source)
-                .flatMap(vertex -> findUnflushedEvents(vertex, isUnaligned, loader).stream())
-                .findFirst()
-                .orElse(null);
-        String toMove = null;
+        boolean buffersEvents = upstream.stream()
+                .flatMap(vertex -> operators(vertex, loader))
+                .anyMatch(operator -> String.valueOf(operator.getOperatorName()).contains(LOCAL_WINDOW_AGGREGATE));
+        if (!checkpoints.isPeriodicCheckpointingConfigured()) {
+            return JobProperties.withoutCheckpoints(
+                    "the job takes no checkpoints; enable checkpointing", buffersEvents);
+        }
+        if (isBounded && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
+            return JobProperties.withoutCheckpoints(
+                    "the job's checkpoints end with its first task;"
+                            + " enable execution.checkpointing.checkpoints-after-tasks-finish",
+                    buffersEvents);
+        }
+        boolean isUnaligned = (Boolean) read(checkpoints, "unalignedCheckpointsEnabled");
+        String moveObstacle = null;
         if (isUnaligned) {
-            toMove = UNALIGNED;
+            moveObstacle = UNALIGNED;
         } else if (vertices.stream().anyMatch(vertex -> assignsWatermarks(vertex, loader))) {
-            toMove = "the job assigns watermarks after a source, where a handover cannot hold them back;"
+            moveObstacle = "the job assigns watermarks after a source, where a handover cannot hold them back;"
                     + " pass the WatermarkStrategy to fromSource, or enable scan.per-segment-watermarks";
         }
-        return new Obstacles(toOrder, toMove, true);
+        return new JobProperties(findOrderObstacle(upstream, isUnaligned, loader), moveObstacle, true, buffersEvents);
     }
 
     /** Returns the tasks that an event passes before it meets the events of all other subtasks. */
@@ -149,29 +163,30 @@ final class JobInspector {
                         .flatMap(edge -> untilExchange(edge.getTarget())));
     }
 
-    /** Returns why a checkpoint barrier can overtake events in a task or in its outputs. */
-    private static Optional<String> findUnflushedEvents(JobVertex vertex, boolean isUnaligned, ClassLoader loader) {
-        if (isUnaligned
-                && new StreamConfig(vertex.getConfiguration())
-                        .getVertexNonChainedOutputs(loader).stream()
-                                .anyMatch(NonChainedOutput::supportsUnalignedCheckpoints)) {
-            return Optional.of(UNALIGNED);
+    /** Returns why a checkpoint barrier can overtake events in one of the tasks or in its outputs, or null. */
+    private static @Nullable String findOrderObstacle(List<JobVertex> vertices, boolean isUnaligned, ClassLoader loader)
+            throws ReflectiveOperationException {
+        for (JobVertex vertex : vertices) {
+            List<NonChainedOutput> outputs =
+                    new StreamConfig(vertex.getConfiguration()).getVertexNonChainedOutputs(loader);
+            if (isUnaligned && outputs.stream().anyMatch(NonChainedOutput::supportsUnalignedCheckpoints)) {
+                return UNALIGNED;
+            }
+            for (StreamConfig operator : operators(vertex, loader).toList()) {
+                if (isOrderedAsync(operator, loader)) {
+                    return "the asynchronous operator '" + operator.getOperatorName() + "' keeps its events across"
+                            + " checkpoints; partition them by routing key before it, with keyBy or the LOOKUP hint 'shuffle'";
+                }
+            }
         }
-        return operators(vertex, loader).anyMatch(operator -> isOrderedAsync(operator, loader))
-                ? Optional.of("an ordered asynchronous operator keeps its events across checkpoints;"
-                        + " partition the events by their routing key before it")
-                : Optional.empty();
+        return null;
     }
 
-    private static boolean isOrderedAsync(StreamConfig operator, ClassLoader loader) {
+    private static boolean isOrderedAsync(StreamConfig operator, ClassLoader loader)
+            throws ReflectiveOperationException {
         Class<?> factory = operator.getStreamOperatorFactoryClass(loader);
-        try {
-            return factory == AsyncWaitOperatorFactory.class
-                    && read(operator.getStreamOperatorFactory(loader), "outputMode")
-                            == AsyncDataStream.OutputMode.ORDERED;
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError(e.toString(), e);
-        }
+        return factory == AsyncWaitOperatorFactory.class
+                && read(operator.getStreamOperatorFactory(loader), "outputMode") == AsyncDataStream.OutputMode.ORDERED;
     }
 
     private static boolean assignsWatermarks(JobVertex vertex, ClassLoader loader) {

@@ -88,6 +88,10 @@ final class SegmentLedger {
         return groups;
     }
 
+    HandoverPolicy policy() {
+        return policy;
+    }
+
     /** Sets the policy, before the first assignment. */
     void setPolicy(HandoverPolicy jobPolicy) {
         policy = jobPolicy;
@@ -457,7 +461,7 @@ final class SegmentLedger {
                 .orElse(NO_READER);
     }
 
-    /** Returns the segments that are blocked only on a checkpoint, or whose {@link BacklogHold} needs one. */
+    /** Returns the segments that are blocked only on a checkpoint, or that hold back event time until the next one. */
     Set<String> awaitingCheckpoint() {
         Set<String> waiting = new HashSet<>();
         entries.forEach((name, entry) -> {
@@ -466,6 +470,7 @@ final class SegmentLedger {
                 waiting.add(name);
             }
         });
+        waiting.addAll(handovers.awaitingFlush());
         return waiting;
     }
 

@@ -362,13 +362,13 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         triggeredFor.retainAll(waiting);
         if (!triggeredFor.isEmpty() && nowMillis() - triggerMillis >= TRIGGER_RETRY_MILLIS) {
             LOG.warn(
-                    "The handover of {} segment(s) is still waiting for a checkpoint, and holds back event time; check the"
+                    "{} segment(s) are still waiting for a checkpoint, and hold back event time; check the"
                             + " job's checkpoints and execution.checkpointing.min-pause",
                     triggeredFor.size());
             triggeredFor.clear();
         }
         if (!triggeredFor.containsAll(waiting) && checkpoints != null && checkpoints.trigger()) {
-            LOG.info("Triggered an early checkpoint for the handover of {} segment(s)", waiting.size());
+            LOG.info("Triggered an early checkpoint for {} segment(s)", waiting.size());
             triggeredFor.addAll(waiting);
             triggerMillis = nowMillis();
         }
@@ -381,7 +381,9 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                 && ledger.isInitialAssignmentComplete()) {
             ledger.readers().stream()
                     .filter(initializedSubtasks::add)
-                    .forEach(subtask -> context.sendEventToSourceReader(subtask, new InitialAssignmentComplete()));
+                    .forEach(subtask -> context.sendEventToSourceReader(
+                            subtask,
+                            new InitialAssignmentComplete(ledger.policy().buffersEvents())));
         }
     }
 
@@ -442,6 +444,16 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         } else if (event instanceof WatermarkReport report) {
             reportingSubtasks.remove(subtask);
             ledger.handovers().onReport(subtask, report);
+            scheduleAssignment();
+        } else if (event instanceof FlushRequest) {
+            if (!willFlush()) {
+                LOG.warn(
+                        "Subtask {} stays active, because a window aggregation may still buffer its last rows. While all its"
+                                + " source's segments are idle, the job's event time stops; enable checkpointing, or set"
+                                + " table.optimizer.agg-phase-strategy to ONE_PHASE",
+                        subtask);
+            }
+            ledger.handovers().onFlushRequested(subtask);
             scheduleAssignment();
         } else if (event instanceof CheckpointPositionsEvent positions) {
             cuts.add(subtask, positions);

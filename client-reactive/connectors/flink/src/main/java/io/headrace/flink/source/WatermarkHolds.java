@@ -8,9 +8,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>until its initial assignment is complete,
  *   <li>for a finished segment, until the enumerator knows its successors,
  *   <li>for the enumerator's {@link WatermarkHold},
- *   <li>for a segment without new events, until it has exceeded the idle timeout and the server confirms that none are unread.
+ *   <li>for a segment without new events, until it has exceeded the idle timeout and the server confirms that none are unread,
+ *   <li>if the job {@linkplain HandoverPolicy#buffersEvents buffers events}, until a checkpoint has flushed the last ones.
  * </ul>
  *
  * <p>Confined to the task thread.
@@ -52,12 +55,17 @@ final class WatermarkHolds {
     private record Finished(SegmentSplit split, long millis) {}
 
     private final Function<SegmentSplit, Single<Long>> unreadBytes;
+    private final LongSupplier emittedEvents;
+    private final Runnable requestFlush;
     private final Runnable wakeUp;
     private final Map<String, Activity> activities = new HashMap<>();
     private final Map<String, Finished> finished = new HashMap<>();
     private WatermarkHold requested = WatermarkHold.NONE;
     private boolean isStarting = true;
     private boolean isEnding;
+    private boolean buffersEvents;
+    private long flushedEvents;
+    private boolean isFlushRequested;
     private volatile boolean isCheckDue = true;
     private long checkNanos = System.nanoTime();
 
@@ -65,15 +73,30 @@ final class WatermarkHolds {
      * Creates the holds of a subtask that is starting.
      *
      * @param unreadBytes asks the server for the number of bytes after a position
+     * @param emittedEvents returns the number of events that the subtask has emitted
+     * @param requestFlush sends a {@link FlushRequest}
      * @param wakeUp called on any thread when a {@link #check} is due
      */
-    WatermarkHolds(Function<SegmentSplit, Single<Long>> unreadBytes, Runnable wakeUp) {
+    WatermarkHolds(
+            Function<SegmentSplit, Single<Long>> unreadBytes,
+            LongSupplier emittedEvents,
+            Runnable requestFlush,
+            Runnable wakeUp) {
         this.unreadBytes = unreadBytes;
+        this.emittedEvents = emittedEvents;
+        this.requestFlush = requestFlush;
         this.wakeUp = wakeUp;
     }
 
-    void completeStart() {
+    void completeStart(boolean jobBuffersEvents) {
         isStarting = false;
+        buffersEvents = jobBuffersEvents;
+    }
+
+    /** Records a checkpoint barrier, before which operators emit their buffered events. */
+    void onBarrier() {
+        flushedEvents = emittedEvents.getAsLong();
+        isFlushRequested = false;
     }
 
     boolean isStarting() {
@@ -124,6 +147,7 @@ final class WatermarkHolds {
 
     void set(WatermarkHold hold) {
         requested = hold;
+        isFlushRequested = false;
         finished.keySet().removeAll(hold.resolved());
     }
 
@@ -181,11 +205,25 @@ final class WatermarkHolds {
             limits.add(requested.millis());
         }
         finished.values().forEach(segment -> limits.add(segment.millis));
-        activities.forEach((segment, activity) -> {
-            if (activity.isQuiet && !activity.isIdle()) {
-                limits.add(outputs.watermarkOf(segment).millis());
+        boolean hasActiveSegment = false;
+        for (Map.Entry<String, Activity> segment : activities.entrySet()) {
+            SegmentWatermark watermark = outputs.watermarkOf(segment.getKey());
+            // After an outage, Flink considers a segment idle until the periodic watermark that follows its next
+            // events.
+            if (!segment.getValue().isQuiet && !watermark.isIdle()) {
+                hasActiveSegment = true;
+            } else if (!segment.getValue().isIdle()) {
+                limits.add(watermark.millis());
             }
-        });
-        outputs.hold(limits.build().min());
+        }
+        OptionalLong limit = limits.build().min();
+        if (limit.isEmpty() && !hasActiveSegment && buffersEvents && flushedEvents != emittedEvents.getAsLong()) {
+            limit = OptionalLong.of(Long.MIN_VALUE);
+            if (!isFlushRequested) {
+                isFlushRequested = true;
+                requestFlush.run();
+            }
+        }
+        outputs.hold(limit);
     }
 }

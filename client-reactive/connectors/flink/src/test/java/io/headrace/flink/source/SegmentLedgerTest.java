@@ -221,6 +221,22 @@ final class SegmentLedgerTest {
     }
 
     @Test
+    void followsSlowestSegmentAfterFlushRequestAndNeedsCheckpointWithoutOne() {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 0, 10, true);
+        report(ledger, 1, 20, false);
+
+        ledger.handovers().onFlushRequested(0);
+        assertThat(ledger.handovers().holds(false).get(0).millis()).isEqualTo(20);
+        assertThat(ledger.awaitingCheckpoint()).isEmpty();
+        report(ledger, 1, 20, true);
+        assertThat(ledger.awaitingCheckpoint()).containsExactly(split(0).splitId());
+
+        checkpoint(ledger, 1);
+        assertThat(ledger.handovers().holds(false).values()).containsOnly(WatermarkHold.NONE);
+    }
+
+    @Test
     void movesSuccessorAfterCheckpointThatFollowsReservation() {
         SegmentLedger ledger = reading(1, 2);
         report(ledger, 0, 10, false);

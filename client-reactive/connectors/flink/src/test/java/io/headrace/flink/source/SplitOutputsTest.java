@@ -1,12 +1,16 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
+import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivex.rxjava3.core.Single;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.metrics.groups.UnregisteredMetricsGroup;
 import org.apache.flink.runtime.metrics.groups.UnregisteredMetricGroups;
@@ -52,6 +56,23 @@ final class SplitOutputsTest {
         outputs.hold(OptionalLong.of(Long.MIN_VALUE));
 
         assertThat(emitted).isEmpty();
+    }
+
+    /** Flink's idle flag, set during an outage, outlasts the first events until the next periodic watermark. */
+    @Test
+    void staysActiveWhenSegmentResumesAfterOutage() throws InterruptedException {
+        Semaphore checksDue = new Semaphore(0);
+        WatermarkHolds holds = new WatermarkHolds(position -> Single.never(), () -> 0, () -> {}, checksDue::release);
+        SegmentSplit split = new SegmentSplit("s/a/0.#epoch.0", 0, 0, Long.MAX_VALUE, false);
+        holds.onOpened(split.splitId());
+        holds.completeStart(false);
+        holds.check(List.of(new SegmentState(split)), outputs);
+        outputs.createOutputForSplit(split.splitId()).markIdle();
+
+        assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
+        holds.check(List.of(new SegmentState(split.withOffset(10))), outputs);
+
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
     }
 
     @Test
