@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A reader that has finished a segment holds back its watermark until the successors are assigned. A successor's
  *       events are newer than those of all its predecessors, so the hold follows the most advanced one that is not idle. A
  *       hold that stood still would deadlock with watermark alignment, which would pause an unfinished predecessor.
- *       For the same reason, the reader of an unfinished idle predecessor joins the hold, which follows it only if it is already paused.
+ *       The reader of an unfinished idle predecessor joins the hold, which lets it finish that segment in spite of alignment.
  *   <li>A successor is reserved for a reader whose watermark is not ahead of it: one that finished an active predecessor,
  *       or one without segments. That reader joins the hold, which also makes it active. Flink counts it only once this
  *       has reached the next operator, so the handover ends with a checkpoint, usually the one that preserves key order. Without one, the
@@ -53,9 +53,6 @@ final class HandoverPlanner {
 
     /** An upper bound on the watermark of each reader, valid while it has no segments. */
     private final Map<Integer, Long> readerWatermarks = new HashMap<>();
-
-    /** The readers that have reported a pause since the holds last advanced. */
-    private final Set<Integer> pausedReaders = new HashSet<>();
 
     /** The readers that have sent a {@link FlushRequest}, each with the first checkpoint that started afterwards. */
     private final Map<Integer, Long> flushCheckpoints = new HashMap<>();
@@ -81,9 +78,6 @@ final class HandoverPlanner {
 
     void onReport(int reader, WatermarkReport report) {
         updateWatermarks(reader, report.watermarks());
-        if (report.isPaused()) {
-            pausedReaders.add(reader);
-        }
         report.readBacklogs().forEach((segment, offset) -> {
             LedgerEntry entry = entries.get(segment);
             if (entry == null || entry.backlog == null || entry.phase != Phase.ASSIGNED || entry.reader != reader) {
@@ -193,8 +187,7 @@ final class HandoverPlanner {
                 LedgerEntry predecessor = entries.get(name);
                 if (predecessor == null) {
                     entry.watermark = Math.max(entry.watermark, slowest.computeIfAbsent(name, this::slowestBefore));
-                } else if (!predecessor.isIdle
-                        || (predecessor.phase == Phase.ASSIGNED && pausedReaders.contains(predecessor.reader))) {
+                } else if (!predecessor.isIdle) {
                     entry.watermark = Math.max(entry.watermark, predecessor.watermark);
                 }
             }
@@ -204,7 +197,6 @@ final class HandoverPlanner {
                 entry.isIdle = leader.isIdle;
             }
         }
-        pausedReaders.clear();
     }
 
     /** Returns the lowest watermark of the sealed segments that an undiscovered segment may follow. */
@@ -289,8 +281,7 @@ final class HandoverPlanner {
         if (isCounted && (eligible == ANY_READER || eligible == target)) {
             return target;
         }
-        // The leader takes a reserved segment back once it has no others. Otherwise a backfill would wait at every
-        // split.
+        // The leader takes the segment back once it has no others, or a backfill would wait at every split.
         if ((eligible == ANY_READER || eligible == leader) && (isOverdue || loads.getOrDefault(leader, 0) == 0)) {
             return leader;
         }

@@ -20,6 +20,7 @@ import org.apache.flink.connector.base.source.reader.splitreader.SplitReader;
 import org.apache.flink.core.io.InputStatus;
 import org.apache.flink.metrics.Counter;
 import org.apache.flink.metrics.groups.SourceReaderMetricGroup;
+import org.apache.flink.util.ExceptionUtils;
 import org.jspecify.annotations.Nullable;
 
 /** The source reader of one subtask. Confined to the task thread. */
@@ -28,6 +29,9 @@ public final class HeadraceSourceReader<T>
 
     /** The number of polls between writer watermark checks while events are available. */
     private static final int POLLS_PER_WATERMARK_CHECK = 1000;
+
+    /** Limits how long one {@link WatermarkRequest} can delay a checkpoint. */
+    private static final int MAX_POLLS_DESPITE_ALIGNMENT = 10_000;
 
     private final SharedClient client;
 
@@ -206,10 +210,30 @@ public final class HeadraceSourceReader<T>
             }
             applyHolds();
         } else if (event instanceof WatermarkRequest request) {
+            pollDespiteAlignment();
             context.sendSourceEventToCoordinator(report(request));
         } else if (event instanceof InitialAssignmentComplete start) {
             holds.completeStart(start.buffersEvents());
             applyHolds();
+        }
+    }
+
+    /**
+     * Lets a paused subtask see the end of an idle predecessor, without which the successor's hold would keep it paused forever.
+     * Flink has also paused the segments that are ahead, so this emits only events that were already fetched from them.
+     */
+    private void pollDespiteAlignment() {
+        SplitOutputs<T> splits = outputs;
+        if (splits == null || !holds.isHoldingForSuccessor() || !splits.isWaitingForAlignment()) {
+            return;
+        }
+        try {
+            int polled = 0;
+            while (polled < MAX_POLLS_DESPITE_ALIGNMENT && pollNext(splits) == InputStatus.MORE_AVAILABLE) {
+                polled++;
+            }
+        } catch (Exception e) {
+            ExceptionUtils.rethrow(e);
         }
     }
 
@@ -220,8 +244,7 @@ public final class HeadraceSourceReader<T>
                         .collect(Collectors.toMap(SegmentState::name, this::watermarkOf)),
                 open.values().stream()
                         .filter(segment -> request.backlogs().contains(segment.name()) && holds.hasReadBacklog(segment))
-                        .collect(Collectors.toMap(SegmentState::name, SegmentState::offset)),
-                holds.isPaused());
+                        .collect(Collectors.toMap(SegmentState::name, SegmentState::offset)));
     }
 
     @Override

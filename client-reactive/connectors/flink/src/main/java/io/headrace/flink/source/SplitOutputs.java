@@ -81,6 +81,14 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
                 : (Long) read(read(multiplexer, "combinedWatermarkStatus"), "combinedWatermark");
     }
 
+    /** Returns whether watermark alignment has stopped Flink from polling the subtask. */
+    boolean isWaitingForAlignment() {
+        return multiplexer != null
+                && read(read(read(output, "splitLocalOutputs"), "watermarkUpdateListener"), "operatingMode")
+                        .toString()
+                        .equals("WAITING_FOR_ALIGNMENT");
+    }
+
     /** Raises a split's watermark, which takes effect with the next {@link #hold}. */
     void advance(String split, long millis) {
         if (multiplexer != null) {

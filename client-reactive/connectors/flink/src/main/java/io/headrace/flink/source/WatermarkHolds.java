@@ -36,9 +36,6 @@ final class WatermarkHolds {
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The time without a check after which the subtask counts as paused. */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /** The state of an open segment at the last check. */
     private static final class Activity {
         private long offset = -1;
@@ -67,7 +64,6 @@ final class WatermarkHolds {
     private long flushedEvents;
     private boolean isFlushRequested;
     private volatile boolean isCheckDue = true;
-    private long checkNanos = System.nanoTime();
 
     /**
      * Creates the holds of a subtask that is starting.
@@ -103,9 +99,9 @@ final class WatermarkHolds {
         return isStarting;
     }
 
-    /** Returns whether Flink has stopped polling the subtask. */
-    boolean isPaused() {
-        return System.nanoTime() - checkNanos > PAUSE_NANOS;
+    /** Returns whether the subtask holds back its watermark for a segment that has no reader yet. */
+    boolean isHoldingForSuccessor() {
+        return !requested.segments().isEmpty();
     }
 
     /** Keeps the subtask active until it ends, because Flink ignores the final watermark of an idle one. */
@@ -167,7 +163,6 @@ final class WatermarkHolds {
             return;
         }
         isCheckDue = false;
-        checkNanos = System.nanoTime();
         CompletableFuture.delayedExecutor(CHECK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
                     isCheckDue = true;
@@ -208,8 +203,7 @@ final class WatermarkHolds {
         boolean hasActiveSegment = false;
         for (Map.Entry<String, Activity> segment : activities.entrySet()) {
             SegmentWatermark watermark = outputs.watermarkOf(segment.getKey());
-            // After an outage, Flink considers a segment idle until the periodic watermark that follows its next
-            // events.
+            // After an outage, Flink's idle flag outlasts the next events until the periodic watermark.
             if (!segment.getValue().isQuiet && !watermark.isIdle()) {
                 hasActiveSegment = true;
             } else if (!segment.getValue().isIdle()) {

@@ -8,9 +8,8 @@ import org.apache.flink.api.connector.source.SourceEvent;
  * Answers a {@link WatermarkRequest}, by qualified segment name.
  *
  * @param readBacklogs the offset in each requested segment whose backlog the subtask has emitted
- * @param isPaused whether Flink has stopped polling the subtask, as watermark alignment does when it is ahead
  */
-record WatermarkReport(Map<String, SegmentWatermark> watermarks, Map<String, Long> readBacklogs, boolean isPaused)
+record WatermarkReport(Map<String, SegmentWatermark> watermarks, Map<String, Long> readBacklogs)
         implements SourceEvent {
     private static final long serialVersionUID = 1L;
 

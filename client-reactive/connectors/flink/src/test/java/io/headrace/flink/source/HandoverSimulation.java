@@ -94,19 +94,9 @@ final class HandoverSimulation {
         }
 
         void read() {
-            if (open.isEmpty() || isPaused(watermark)) {
-                return;
+            if (!open.isEmpty() && !isPaused(watermark)) {
+                read(open.get(random.nextInt(open.size())));
             }
-            Segment segment = open.get(random.nextInt(open.size()));
-            if (hasAlignment) {
-                // A paused reader's watermark is trusted, so it must see the end of an idle segment before later
-                // events.
-                segment = open.stream()
-                        .filter(other -> other.isIdle && !current.contains(other))
-                        .findFirst()
-                        .orElse(segment);
-            }
-            read(segment);
         }
 
         void read(Segment segment) {
@@ -377,14 +367,15 @@ final class HandoverSimulation {
     private void requestWatermarks(Reader reader) {
         Set<String> backlogs = ledger.handovers().unreadBacklogs();
         reader.inbox.add(() -> {
+            if (isPaused(reader.watermark) && !reader.hold.segments().isEmpty()) {
+                List.copyOf(reader.open).forEach(reader::read);
+            }
             Map<String, SegmentWatermark> report =
                     reader.open.stream().collect(Collectors.toMap(segment -> segment.name, reader::watermarkOf));
             Map<String, Long> read = reader.open.stream()
                     .filter(segment -> backlogs.contains(segment.name) && segment.hasReadBacklog())
                     .collect(Collectors.toMap(segment -> segment.name, segment -> (long) segment.offset));
-            boolean isPaused = isPaused(reader.watermark);
-            reader.outbox.add(
-                    () -> ledger.handovers().onReport(reader.index, new WatermarkReport(report, read, isPaused)));
+            reader.outbox.add(() -> ledger.handovers().onReport(reader.index, new WatermarkReport(report, read)));
         });
     }
 

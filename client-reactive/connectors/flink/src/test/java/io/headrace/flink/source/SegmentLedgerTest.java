@@ -172,19 +172,15 @@ final class SegmentLedgerTest {
     }
 
     @Test
-    void advancesHoldWithIdlePredecessorOnlyIfItsReaderIsPaused() {
+    void includesReaderOfUnfinishedIdlePredecessorInHold() {
         SegmentLedger ledger = reading(2, 2);
         report(ledger, 0, 10, false);
         finish(ledger, 0, List.of(2), List.of(0, 1));
-        Map<String, SegmentWatermark> idle = Map.of(split(1).splitId(), new SegmentWatermark(20, true));
+        report(ledger, 1, 20, true);
 
-        ledger.handovers().onReport(1, new WatermarkReport(idle, Map.of(), false));
         ledger.assign(2, 0);
+
         assertThat(holds(ledger)).isEqualTo(Map.of(0, 10L, 1, 10L));
-
-        ledger.handovers().onReport(1, new WatermarkReport(idle, Map.of(), true));
-        ledger.assign(2, 0);
-        assertThat(holds(ledger)).isEqualTo(Map.of(0, 20L, 1, 20L));
     }
 
     @Test
@@ -319,7 +315,7 @@ final class SegmentLedgerTest {
         assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
         assertThat(ledger.awaitingCheckpoint()).containsExactly(merged);
         ledger.checkpoint(2);
-        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(merged, 100L), false));
+        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(merged, 100L)));
         ledger.complete(2);
         assertThat(limitOfActiveReader(ledger)).isEqualTo(40);
 
@@ -332,7 +328,7 @@ final class SegmentLedgerTest {
     void needsNoSecondCheckpointAfterIdleMergeWithoutBacklog() {
         SegmentLedger ledger = afterIdleMerge();
 
-        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(split(3).splitId(), 0L), false));
+        ledger.handovers().onReport(1, new WatermarkReport(Map.of(), Map.of(split(3).splitId(), 0L)));
 
         assertThat(ledger.handovers().holds(true).values()).containsOnly(WatermarkHold.NONE);
     }
