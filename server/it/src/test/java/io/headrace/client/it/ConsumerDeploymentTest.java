@@ -26,6 +26,7 @@ import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.admin.ReaderGroupDescription;
+import io.headrace.client.internal.vertx.UndeploymentGuard;
 import io.headrace.client.spi.admin.GroupReset;
 import io.headrace.codecs.name.Names;
 import io.reactivex.rxjava3.core.Completable;
@@ -106,7 +107,13 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         write(input, 0, 70);
         CompletableSubject started = CompletableSubject.create();
         CompletableSubject unblocked = CompletableSubject.create();
+        CompletableSubject draining = CompletableSubject.create();
         String deployment = deploy(ThreadingModel.WORKER, event -> {
+            // The undeployment reaches the consumer on another thread, in the same task as this listener.
+            var unused = UndeploymentGuard.runBeforeCallerStops(vertx, () -> {
+                vertx.runOnContext(next -> draining.onComplete());
+                return Future.succeededFuture();
+            });
             started.onComplete();
             // Longer than a task of the worker's queue.
             unblocked.delay(5, TimeUnit.MILLISECONDS).blockingAwait();
@@ -115,6 +122,7 @@ final class ConsumerDeploymentTest extends GroupTestBase {
         started.blockingAwait();
 
         Future<Void> undeployed = vertx.undeploy(deployment);
+        draining.blockingAwait();
         unblocked.onComplete();
         undeployed.await();
 
