@@ -315,7 +315,7 @@ final class HandoverPlanner {
         OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
         if (!unflushed.isEmpty() || backlog.isPresent()) {
             // A hold raises the watermark of a reader without active segments, which must not pass the job's.
-            long slowest = lowestWatermark(entry -> !entry.isIdle);
+            long slowest = lowestWatermark(entry -> !entry.isIdle || entry.backlog != null);
             unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));
             backlog.ifPresent(millis ->
                     readersNotJoining().forEach(reader -> limits.merge(reader, Math.min(millis, slowest), Math::min)));

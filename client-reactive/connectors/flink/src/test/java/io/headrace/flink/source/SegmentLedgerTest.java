@@ -324,6 +324,16 @@ final class SegmentLedgerTest {
         assertThat(ledger.awaitingCheckpoint()).isEmpty();
     }
 
+    /** Readers that stood still would keep the reader of the backlog paused under watermark alignment. */
+    @Test
+    void advancesHoldForBacklogWhileAllSegmentsAreIdle() {
+        SegmentLedger ledger = afterIdleMerge();
+
+        report(ledger, 2, 50, true);
+
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
+    }
+
     @Test
     void needsNoSecondCheckpointAfterIdleMergeWithoutBacklog() {
         SegmentLedger ledger = afterIdleMerge();
