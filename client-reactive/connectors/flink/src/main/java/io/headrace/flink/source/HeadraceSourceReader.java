@@ -2,14 +2,17 @@
 package io.headrace.flink.source;
 
 import io.headrace.client.Event;
+import io.headrace.client.StreamName;
 import io.headrace.connector.SharedClient;
 import io.headrace.flink.EventDeserializer;
+import io.reactivex.rxjava3.core.Single;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.flink.api.connector.source.ReaderOutput;
@@ -69,13 +72,21 @@ public final class HeadraceSourceReader<T>
         this.client = client;
         this.open = open;
         this.holds = new WatermarkHolds(
-                split -> SourceBacklogTracker.unreadBytes(client.client().administration(), split),
+                unreadBytes(client),
                 emitter::eventCount,
                 () -> context.sendSourceEventToCoordinator(new FlushRequest()),
                 splitFetcherManager.getQueue()::notifyAvailable);
         this.watermarks = settings.watermarksFromWriters()
                 ? new WriterWatermarkTracker(client.client(), splitFetcherManager.getQueue()::notifyAvailable)
                 : null;
+    }
+
+    /** Returns a function that asks the server for the number of bytes after a position. */
+    private static Function<SegmentSplit, Single<Long>> unreadBytes(SharedClient client) {
+        return split -> client.client()
+                .administration()
+                .segmentLength(StreamName.of(SegmentNames.stream(split.splitId())), SegmentNames.id(split.splitId()))
+                .map(length -> Math.max(0, Math.min(length, split.end()) - split.offset()));
     }
 
     private static Supplier<SplitReader<Event<byte[]>, SegmentSplit>> splitReaderSupplier(
@@ -85,7 +96,7 @@ public final class HeadraceSourceReader<T>
             Map<String, SegmentState> open) {
         Counter truncatedBytes = metrics.counter("truncatedBytes");
         Counter truncatedSegments = metrics.counter("truncatedSegments");
-        SourceBacklogTracker backlog = new SourceBacklogTracker(client.client().administration());
+        SourceBacklogTracker backlog = new SourceBacklogTracker(unreadBytes(client));
         metrics.setPendingBytesGauge(backlog::bytes);
         Counter bytes = metrics.getIOMetricGroup().getNumBytesInCounter();
         Counter records = metrics.getIOMetricGroup().getNumRecordsInCounter();

@@ -94,7 +94,7 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
 
     @Override
     public RecordsWithSplitIds<Event<byte[]>> fetch() throws IOException {
-        backlog.update(splits.values());
+        backlog.update(splits.values(), System.nanoTime());
         SegmentEvent<byte[]> next = incoming.take(SourceBacklogTracker.INTERVAL_SECONDS);
         SegmentSplit split = next == null ? null : splits.get(next.segment());
         if (next == null || split == null) {
