@@ -38,10 +38,12 @@ import org.jspecify.annotations.Nullable;
  *       has reached the next operator, so the handover ends with a checkpoint, usually the one that preserves key order. Without one, the
  *       successor stays with the reader of the most advanced predecessor.
  *   <li>A reader without segments becomes idle only once a checkpoint covers its last one, because a chained operator may buffer
- *       events until the next watermark or barrier, as SQL's window aggregation does. Until then it follows the slowest segment.
+ *       events until the next watermark or barrier, as SQL's window aggregation does. Until then it follows the slowest
+ *       active segment. If there is none, it needs an early checkpoint.
  *       In a job that is known to buffer events, the same applies to any reader that sends a {@link FlushRequest}.
  *   <li>Flink ignores the hold of rule 1 if all predecessors were idle. If their successor has to wait, all readers therefore hold
  *       back their watermarks until a checkpoint covers the events that were written to it meanwhile ({@link BacklogHold}).
+ *       This also keeps a reader that was idle from catching up. Rules 2 and 4 treat its segments as idle until a checkpoint after the hold.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -59,6 +61,9 @@ final class HandoverPlanner {
 
     private long completedCheckpoint = -1;
 
+    /** Whether the readers' latest holds follow rule 4. */
+    private boolean isHoldingForBacklog;
+
     HandoverPlanner(SegmentLedger ledger, Map<String, LedgerEntry> entries) {
         this.ledger = ledger;
         this.entries = entries;
@@ -69,7 +74,11 @@ final class HandoverPlanner {
         watermarks.forEach((segment, reported) -> {
             LedgerEntry entry = entries.get(segment);
             if (entry != null && entry.phase == Phase.ASSIGNED && entry.reader == reader) {
-                entry.isIdle = reported.isIdle() || (entry.isIdle && reported.millis() <= entry.watermark);
+                boolean isIdle = reported.isIdle() || (entry.isIdle && reported.millis() <= entry.watermark);
+                if (isHoldingForBacklog && entry.isIdle && !isIdle) {
+                    entry.catchUpCheckpoint = NO_CHECKPOINT;
+                }
+                entry.isIdle = isIdle;
                 entry.watermark = Math.max(entry.watermark, reported.millis());
             }
             readerWatermarks.merge(reader, reported.millis(), Math::max);
@@ -94,14 +103,14 @@ final class HandoverPlanner {
         flushCheckpoints.put(reader, NO_CHECKPOINT);
     }
 
-    /** Returns the segments of the readers that wait for a flush, if there is no active segment for them to follow. */
+    /** Returns the segments of the readers to which rule 3 applies, if there is no segment for them to follow. */
     Set<String> awaitingFlush() {
-        if (flushCheckpoints.isEmpty()
-                || entries.values().stream().anyMatch(entry -> entry.phase == Phase.ASSIGNED && !entry.isIdle)) {
+        if (position().anyMatch(entry -> !entry.isIdle)) {
             return Set.of();
         }
+        Set<Integer> unflushed = unflushedReaders(true);
         return entries.values().stream()
-                .filter(entry -> flushCheckpoints.containsKey(entry.reader))
+                .filter(entry -> unflushed.contains(entry.reader))
                 .map(entry -> entry.split.splitId())
                 .collect(Collectors.toSet());
     }
@@ -142,6 +151,9 @@ final class HandoverPlanner {
             if (entry.target != NO_READER) {
                 entry.targetCheckpoint = Math.min(entry.targetCheckpoint, checkpointId);
             }
+            if (!isHoldingForBacklog) {
+                entry.catchUpCheckpoint = Math.min(entry.catchUpCheckpoint, checkpointId);
+            }
             if (entry.backlog != null) {
                 entry.backlog.onCheckpointStarted(checkpointId, entry.watermark);
             }
@@ -165,11 +177,17 @@ final class HandoverPlanner {
                 .filter(predecessor -> predecessor != null && predecessor.holdsWatermark);
     }
 
-    /** Returns the most advanced of {@link #holdersOf}, preferring those that were not idle, or null if there are none. */
+    /** Returns whether Flink may be ignoring the watermark of a segment's reader. */
+    private boolean mayBeIgnored(LedgerEntry entry) {
+        return entry.isIdle || entry.catchUpCheckpoint > completedCheckpoint;
+    }
+
+    /** Returns the most advanced of {@link #holdersOf}, preferring those that Flink counts, or null if there are none. */
     @Nullable
     LedgerEntry leaderOf(LedgerEntry entry) {
         return holdersOf(entry)
-                .max(Comparator.comparing((LedgerEntry predecessor) -> !predecessor.isIdle)
+                .max(Comparator.comparing((LedgerEntry predecessor) -> !mayBeIgnored(predecessor))
+                        .thenComparing(predecessor -> !predecessor.isIdle)
                         .thenComparingLong(predecessor -> predecessor.watermark)
                         // Prefers the reader that needs no checkpoint.
                         .thenComparing(predecessor -> predecessor.reader != NO_READER))
@@ -195,6 +213,7 @@ final class HandoverPlanner {
             if (leader != null) {
                 entry.watermark = Math.max(entry.watermark, leader.watermark);
                 entry.isIdle = leader.isIdle;
+                entry.catchUpCheckpoint = leader.catchUpCheckpoint;
             }
         }
     }
@@ -208,10 +227,14 @@ final class HandoverPlanner {
                 && SegmentName.epochOf(SegmentNames.id(entry.split.splitId())) < epoch);
     }
 
-    /** Returns the lowest watermark of the selected segments that make up the job's position. */
-    private long lowestWatermark(Predicate<LedgerEntry> selection) {
+    /** Returns the segments that make up the job's position. */
+    private Stream<LedgerEntry> position() {
         return entries.values().stream()
-                .filter(entry -> entry.phase == Phase.UNASSIGNED ? ledger.isReady(entry) : !entry.isResolved())
+                .filter(entry -> entry.phase == Phase.UNASSIGNED ? ledger.isReady(entry) : !entry.isResolved());
+    }
+
+    private long lowestWatermark(Predicate<LedgerEntry> selection) {
+        return position()
                 .filter(selection)
                 .mapToLong(entry -> entry.watermark)
                 .min()
@@ -241,15 +264,15 @@ final class HandoverPlanner {
         int last = NO_READER;
         for (LedgerEntry entry : unreserved) {
             LedgerEntry leader = leaderOf(entry);
-            // Flink may not count the hold of an idle reader, so the events could become late during a handover.
-            if (leader == null || leader.isIdle) {
+            // Unless Flink counts the leader's hold, the events could become late during a handover.
+            if (leader == null || mayBeIgnored(leader)) {
                 continue;
             }
             // Of equally loaded readers, the first needs no checkpoint.
             List<Integer> candidates = new ArrayList<>();
             int eligible = ledger.eligibleReader(entry);
             holdersOf(entry)
-                    .filter(predecessor -> !predecessor.isIdle)
+                    .filter(predecessor -> !mayBeIgnored(predecessor))
                     .sorted(Comparator.comparing((LedgerEntry predecessor) -> predecessor.finisher != eligible)
                             .thenComparing(predecessor -> predecessor != leader))
                     .forEach(predecessor -> candidates.add(predecessor.finisher));
@@ -285,7 +308,7 @@ final class HandoverPlanner {
         if ((eligible == ANY_READER || eligible == leader) && (isOverdue || loads.getOrDefault(leader, 0) == 0)) {
             return leader;
         }
-        if (leading.isIdle) {
+        if (mayBeIgnored(leading)) {
             holdForBacklog(entry);
         }
         return NO_READER;
@@ -313,7 +336,8 @@ final class HandoverPlanner {
         });
         Set<Integer> unflushed = unflushedReaders(willFlush);
         OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
-        if (!unflushed.isEmpty() || backlog.isPresent()) {
+        isHoldingForBacklog = backlog.isPresent();
+        if (!unflushed.isEmpty() || isHoldingForBacklog) {
             // A hold raises the watermark of a reader without active segments, which must not pass the job's.
             long slowest = lowestWatermark(entry -> !entry.isIdle || entry.backlog != null);
             unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));

@@ -53,6 +53,12 @@ final class LedgerEntry {
      */
     boolean isIdle;
 
+    /**
+     * The checkpoint by which the reader has caught up, if the segment resumed while a {@link BacklogHold} prevented that. Successors
+     * inherit it.
+     */
+    long catchUpCheckpoint = Long.MIN_VALUE;
+
     /** Whether the segment was open for writing after the last discovery in its stream, and so precedes no known segment. */
     boolean isCurrent;
 

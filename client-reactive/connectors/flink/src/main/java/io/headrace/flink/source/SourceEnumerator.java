@@ -340,7 +340,6 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
         }
         unassigned = ledger.unassignedCount();
         sendWatermarkHolds();
-        triggerCheckpoint();
         notifyInitialAssignment();
         if (settings.end() != null && isInitialized && ledger.isDone()) {
             context.registeredReaders().keySet().stream()
@@ -350,6 +349,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                         context.signalNoMoreSplits(subtask);
                     });
         }
+        triggerCheckpoint();
     }
 
     /** Returns whether a checkpoint or the end of the input will flush the operators. */

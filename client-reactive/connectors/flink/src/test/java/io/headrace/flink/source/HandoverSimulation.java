@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.flink.runtime.event.WatermarkEvent;
@@ -30,14 +31,18 @@ import org.apache.flink.util.function.ThrowingRunnable;
 /**
  * A randomized simulation of event time across handovers, with the real ledger and Flink's own merging of channels. Events are
  * written in time order while the stream scales, and every message, event and watermark can be delayed. Some keys have events
- * only while their segment waits for a checkpoint, so their segments become idle.
+ * only while their segment waits for a checkpoint, so their segments become idle. In the end, either the stream is sealed, or all
+ * its segments become idle while it still scales, and each then receives a last event from the distant future.
  */
 final class HandoverSimulation {
 
     private static final int CELLS = 8;
     private static final int WRITING_STEPS = 600;
     private static final int MAX_STEPS = 200_000;
+    private static final int CHECKPOINT_INTERVAL_STEPS = 5_000;
     private static final long DRIFT = 3;
+    private static final long WINDOW = 4;
+    private static final long DISTANT_TIME = 1_000_000;
 
     private record Event(int cell, long time) {}
 
@@ -55,9 +60,6 @@ final class HandoverSimulation {
 
         /** Whether the segment waits for a checkpoint, and the readers have received their holds for it. */
         boolean isWaiting;
-
-        /** Whether Flink may ignore the segment although it is not idle, because its reader has not caught up. */
-        boolean isBehind;
 
         Segment(String name, int low, int high) {
             this.name = name;
@@ -84,10 +86,16 @@ final class HandoverSimulation {
         final Deque<ThrowingRunnable<Exception>> outbox = new ArrayDeque<>();
         final Deque<ThrowingRunnable<Exception>> channel = new ArrayDeque<>();
         final Set<String> unresolved = new HashSet<>();
+
+        /** The events that an operator in the subtask's chain keeps until their deadline, or until a barrier. */
+        final List<Event> buffered = new ArrayList<>();
+
         WatermarkHold sent = WatermarkHold.NONE;
         WatermarkHold hold = WatermarkHold.NONE;
         long watermark = Long.MIN_VALUE;
         boolean isIdle;
+        boolean hasUnflushedEvents;
+        boolean isFlushRequested;
 
         Reader(int index) {
             this.index = index;
@@ -104,8 +112,11 @@ final class HandoverSimulation {
                 return;
             } else if (segment.offset < segment.events.size()) {
                 Event event = segment.events.get(segment.offset++);
-                channel.add(() -> receive(event));
-                segment.watermark = event.time;
+                buffered.add(event);
+                hasUnflushedEvents = true;
+                flush(buffersEvents ? watermark : Long.MAX_VALUE);
+                segment.watermark = Math.min(event.time, DISTANT_TIME - 1);
+                segment.isIdle &= event.time < DISTANT_TIME;
             } else if (!current.contains(segment)) {
                 SegmentWatermark last = watermarkOf(segment);
                 open.remove(segment);
@@ -117,8 +128,21 @@ final class HandoverSimulation {
                 });
             } else if (hotCells.stream().noneMatch(cell -> segment.low <= cell && cell < segment.high)) {
                 segment.isIdle = true;
-                segment.isBehind = false;
             }
+            combine();
+        }
+
+        void flush(long time) {
+            Predicate<Event> isDue = event -> deadlineOf(event) <= time;
+            buffered.stream().filter(isDue).forEach(event -> channel.add(() -> receive(event)));
+            buffered.removeIf(isDue);
+        }
+
+        void sendBarrier() {
+            flush(Long.MAX_VALUE);
+            hasUnflushedEvents = false;
+            isFlushRequested = false;
+            channel.add(HandoverSimulation.this::receiveBarrier);
             combine();
         }
 
@@ -133,6 +157,13 @@ final class HandoverSimulation {
                             Stream.of(hold.millis()).filter(millis -> millis != Long.MAX_VALUE))
                     .flatMapToLong(limits -> limits.mapToLong(Long::longValue))
                     .min();
+            if (lowest.isEmpty() && buffersEvents && hasUnflushedEvents) {
+                lowest = OptionalLong.of(Long.MIN_VALUE);
+                if (!isFlushRequested) {
+                    isFlushRequested = true;
+                    outbox.add(() -> ledger.handovers().onFlushRequested(index));
+                }
+            }
             if (isIdle != lowest.isEmpty()) {
                 isIdle = lowest.isEmpty();
                 WatermarkStatus status = isIdle ? WatermarkStatus.IDLE : WatermarkStatus.ACTIVE;
@@ -140,7 +171,9 @@ final class HandoverSimulation {
             }
             if (lowest.orElse(watermark) > watermark) {
                 watermark = lowest.getAsLong();
-                channel.add(() -> valve.inputWatermark(new Watermark(lowest.getAsLong()), index, downstream));
+                flush(watermark);
+                Watermark emitted = new Watermark(watermark);
+                channel.add(() -> valve.inputWatermark(emitted, index, downstream));
             }
         }
     }
@@ -149,6 +182,7 @@ final class HandoverSimulation {
     private final boolean hasAlignment;
     private final KeyOrder order;
     private final boolean isMostlyIdle;
+    private final boolean buffersEvents;
     private final int minPauseSteps;
     private final List<Integer> hotCells;
     private final SegmentLedger ledger = new SegmentLedger();
@@ -171,12 +205,14 @@ final class HandoverSimulation {
         random = new Random(seed);
         hasAlignment = random.nextBoolean();
         isMostlyIdle = random.nextBoolean();
+        buffersEvents = random.nextBoolean();
         hotCells = random.ints(isMostlyIdle ? 1 : 2 + random.nextInt(CELLS), 0, CELLS)
                 .boxed()
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         minPauseSteps = isMostlyIdle ? random.nextInt(4) * 300 : 0;
         order = random.nextInt(4) == 0 ? KeyOrder.values()[random.nextInt(3)] : KeyOrder.BY_CHECKPOINT;
-        ledger.setPolicy(new HandoverPolicy(order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0));
+        ledger.setPolicy(
+                new HandoverPolicy(order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0, buffersEvents));
         int parallelism = (isMostlyIdle ? 5 : 2) + random.nextInt(4);
         valve = new StatusWatermarkValve(parallelism);
         int width = isMostlyIdle ? 1 : CELLS;
@@ -198,20 +234,28 @@ final class HandoverSimulation {
         int writingSteps = isMostlyIdle ? 5 * WRITING_STEPS : WRITING_STEPS;
         int writingInterval = (isMostlyIdle ? 40 : 5) << random.nextInt(3);
         int scalingInterval = (isMostlyIdle ? 100 : 20) << random.nextInt(isMostlyIdle ? 3 : 5);
+        int coolingInterval = 30 << random.nextInt(7);
         // Unequal speeds let one subtask or channel fall far behind.
         int[] delays = random.ints(4L * readers.size(), 0, isMostlyIdle ? 2 : 4)
                 .map(power -> 1 << power)
                 .toArray();
-        for (; step < writingSteps || received < written; step++) {
+        int scalingSteps = writingSteps + (random.nextBoolean() ? 0 : random.nextInt(5 * WRITING_STEPS));
+        for (; step <= scalingSteps || received < written; step++) {
             assertThat(step).as("steps until all events are read").isLessThan(MAX_STEPS);
             if (step < writingSteps && step % writingInterval == 0) {
                 write();
             }
             if (step == writingSteps) {
-                // Otherwise alignment would wait for further events.
-                current.clear();
+                hotCells.clear();
+            } else if (hotCells.size() > 1 && random.nextInt(coolingInterval) == 0) {
+                hotCells.remove(0); // leaves a subtask idle at an old watermark
             }
-            if (step < writingSteps && random.nextInt(scalingInterval) == 0) {
+            if (step == scalingSteps && scalingSteps == writingSteps) {
+                current.clear(); // seals the stream
+            } else if (step == scalingSteps) {
+                writeLastEvents();
+            }
+            if (step < scalingSteps && random.nextInt(scalingInterval) == 0) {
                 scale();
             }
             int action = random.nextInt(delays.length);
@@ -239,17 +283,10 @@ final class HandoverSimulation {
     private void write() {
         write(hotCells.get(random.nextInt(hotCells.size())));
         for (Segment segment : current) {
-            if (segment.isWaiting && !mayBeBehind(segment) && random.nextBoolean()) {
+            if (segment.isWaiting && random.nextBoolean()) {
                 write(segment.low);
-                segment.isBehind = true;
             }
         }
-    }
-
-    /** Flink allows the events of a reader to be late until it has caught up after being idle. */
-    private static boolean mayBeBehind(Segment segment) {
-        return segment.predecessors.stream()
-                .anyMatch(before -> !before.isIdle && (before.isBehind || mayBeBehind(before)));
     }
 
     private void write(int cell) {
@@ -259,9 +296,23 @@ final class HandoverSimulation {
                 .forEach(segment -> segment.events.add(event));
     }
 
+    private void writeLastEvents() {
+        if (random.nextBoolean()) {
+            scale(0, current.size());
+        }
+        for (Segment segment : current) {
+            segment.events.add(new Event(segment.low, DISTANT_TIME));
+            written++;
+        }
+    }
+
     private void scale() {
         int first = random.nextInt(current.size());
-        List<Segment> range = current.subList(first, Math.min(current.size(), first + 1 + random.nextInt(3)));
+        scale(first, Math.min(current.size(), first + 1 + random.nextInt(3)));
+    }
+
+    private void scale(int first, int end) {
+        List<Segment> range = current.subList(first, end);
         List<Segment> sealed = List.copyOf(range);
         range.clear();
         epoch++;
@@ -291,8 +342,13 @@ final class HandoverSimulation {
                                 && watermark > reader.watermark + DRIFT);
     }
 
+    /** Returns the watermark at which an event is late. In a job that buffers events, that is the end of their window. */
+    private long deadlineOf(Event event) {
+        return buffersEvents ? event.time | (WINDOW - 1) : event.time;
+    }
+
     private void receive(Event event) {
-        assertThat(event.time).as("time of an event").isGreaterThan(downstream.watermark);
+        assertThat(deadlineOf(event)).as("deadline of an event").isGreaterThan(downstream.watermark);
         if (order != KeyOrder.NONE) {
             assertThat(event.time).as("time of an event of cell %d", event.cell).isGreaterThan(lastTimes[event.cell]);
         }
@@ -328,17 +384,21 @@ final class HandoverSimulation {
                     .filter(reader -> reader.inbox.isEmpty() && reader.outbox.isEmpty())
                     .forEach(this::requestWatermarks);
         }
+        // Other jobs have no regular checkpoints, so that they stall if the source does not trigger one that it needs.
+        boolean isCheckpointDue = buffersEvents && step >= nextCheckpointStep + CHECKPOINT_INTERVAL_STEPS;
         if (pendingBarriers == 0
                 && step >= nextCheckpointStep
-                && !ledger.awaitingCheckpoint().isEmpty()) {
+                && (isCheckpointDue || !ledger.awaitingCheckpoint().isEmpty())) {
             ledger.checkpoint(++checkpoint);
             pendingBarriers = readers.size();
-            readers.forEach(reader -> reader.inbox.add(() -> reader.channel.add(() -> {
-                if (--pendingBarriers == 0) {
-                    ledger.complete(checkpoint);
-                    nextCheckpointStep = step + minPauseSteps;
-                }
-            })));
+            readers.forEach(reader -> reader.inbox.add(reader::sendBarrier));
+        }
+    }
+
+    private void receiveBarrier() {
+        if (--pendingBarriers == 0) {
+            ledger.complete(checkpoint);
+            nextCheckpointStep = step + minPauseSteps;
         }
     }
 
@@ -358,6 +418,7 @@ final class HandoverSimulation {
             reader.unresolved.removeAll(resolved);
             reader.inbox.add(() -> {
                 reader.hold = hold;
+                reader.isFlushRequested = false;
                 reader.finished.keySet().removeAll(resolved);
                 reader.combine();
             });

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs random schedules of scaling, checkpoints and failures. Events must be read exactly once and in order if and only
@@ -334,6 +335,18 @@ final class SegmentLedgerTest {
         assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
     }
 
+    /** Reader 0 would stand still until the next regular checkpoint, and under watermark alignment so would reader 1. */
+    @ParameterizedTest(name = "remaining segment idle: {0}")
+    @ValueSource(booleans = {true, false})
+    void needsCheckpointForReaderWithoutSegmentsOnlyIfItHasNothingToFollow(boolean isIdle) {
+        SegmentLedger ledger = reading(2, 2);
+        report(ledger, 1, 50, isIdle);
+
+        finish(ledger, 0, List.of(), List.of());
+
+        assertThat(ledger.awaitingCheckpoint().isEmpty()).isEqualTo(!isIdle);
+    }
+
     @Test
     void needsNoSecondCheckpointAfterIdleMergeWithoutBacklog() {
         SegmentLedger ledger = afterIdleMerge();
@@ -355,6 +368,30 @@ final class SegmentLedgerTest {
 
         assertThat(ledger.handovers().unreadBacklogs()).containsExactly(split(4).splitId());
         assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
+    }
+
+    /** The hold for the backlog keeps reader 1 from catching up, so Flink would ignore it while it reads the keys of reader 2. */
+    @ParameterizedTest(name = "checkpoints since the end of the hold: {0}")
+    @CsvSource({"0, 2", "1, 1"})
+    void avoidsReaderThatResumedDuringBacklogHoldUntilItHasCaughtUp(int checkpoints, int expectedReader) {
+        SegmentLedger ledger = afterIdleMerge();
+        String merged = split(3).splitId();
+        ledger.handovers()
+                .onReport(1, new WatermarkReport(Map.of(merged, new SegmentWatermark(60, false)), Map.of(merged, 1L)));
+        checkpoint(ledger, 2);
+        finish(ledger, 2, List.of(4), List.of(2, 3));
+        checkpoint(ledger, 3);
+        assertThat(ledger.handovers().holds(true).get(0)).isEqualTo(WatermarkHold.NONE);
+        IntStream.range(0, checkpoints).forEach(i -> checkpoint(ledger, 4 + i));
+
+        ledger.finish(1, merged, 1);
+        ledger.setSuccessors(
+                merged, List.of(new SegmentLedger.SuccessorSplit(split(4), List.of(split(2).splitId(), merged))));
+        Map<Integer, List<SegmentSplit>> assigned = new HashMap<>(ledger.assign(3, 0));
+        checkpoint(ledger, 5);
+        assigned.putAll(ledger.assign(3, 0));
+
+        assertThat(assigned).isEqualTo(Map.of(expectedReader, List.of(split(4))));
     }
 
     @Test
