@@ -21,6 +21,7 @@
     <!-- Linux and macOS, on two architectures each. -->
     <rocksdb.libraries>*-linux64*.so,*-linux-aarch64*.so,*.jnilib</rocksdb.libraries>
     <zstd.libraries>linux/amd64/*,linux/aarch64/*,darwin/**</zstd.libraries>
+    <snappy.libraries>**/Linux/x86_64*/*,**/Linux/aarch64*/*,**/Mac/**</snappy.libraries>
   </properties>
 
   <dependencies>
@@ -166,7 +167,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <!-- These are added below. -->
-              <excludeArtifactIds>rocksdbjni,zstd-jni</excludeArtifactIds>
+              <excludeArtifactIds>rocksdbjni,zstd-jni,snappy-java</excludeArtifactIds>
               <outputDirectory>${distribution}/lib</outputDirectory>
             </configuration>
           </execution>
@@ -247,6 +248,14 @@
                     <zipfileset src="${com.github.luben:zstd-jni:jar}" includes="META-INF/**,*.class,com/**,${zstd.libraries}"/>
                   </zip>
                   <move file="${zstd}.new" tofile="${zstd}"/>
+                </sequential>
+                <property name="snappy" location="${distribution}/lib/snappy-java-${snappy.version}.jar"/>
+                <uptodate property="snappy.there" srcfile="${org.xerial.snappy:snappy-java:jar}" targetfile="${snappy}"/>
+                <sequential unless:set="snappy.there">
+                  <zip destfile="${snappy}.new" encoding="UTF-8" modificationtime="${entries.time}">
+                    <zipfileset src="${org.xerial.snappy:snappy-java:jar}" includes="META-INF/**,**/*.class,**/VERSION,${snappy.libraries}"/>
+                  </zip>
+                  <move file="${snappy}.new" tofile="${snappy}"/>
                 </sequential>
               </target>
             </configuration>
