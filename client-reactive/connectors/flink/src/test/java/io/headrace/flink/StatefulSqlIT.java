@@ -175,6 +175,9 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
         ScalingHistory history = new ScalingHistory(client, scope, seed);
         String options = (hasIdleness ? IDLE : "") + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '"
                 + !isUnaligned + "'";
+        // Flink allows an idle segment's events to be late if the others are more than a step ahead. Without idleness, the job
+        // need not keep up: alignment pauses it as long as a segment has no events.
+        Runnable beforeStep = hasIdleness ? () -> awaitRead(history) : () -> {};
         String savepoint = "";
         for (int parallelism : List.of(4, 3)) {
             StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(
@@ -188,13 +191,12 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
                     .sinkTo(new DiscardingSink<>());
             JobClient job = start(env);
             for (int phase = 0; phase < 5; phase++) {
-                // Flink allows an idle segment's events to be late if the others are more than a step ahead.
-                history.writeAndScale(hasIdleness ? () -> awaitRead(history) : () -> {});
+                history.writeAndScale(beforeStep);
             }
             savepoint = savepoint.isEmpty() ? stopWhenRunning(job) : savepoint;
         }
         List<String> expected = run(EnvironmentSettings.newInstance().inBatchMode(), 1, "");
-        awaitRead(history);
+        beforeStep.run();
         // With one segment per stream, the last events move the watermark past all windows.
         history.streams().forEach(stream -> scale(stream, 1));
         history.closeWindows();
