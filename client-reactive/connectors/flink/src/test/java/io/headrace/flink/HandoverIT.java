@@ -14,6 +14,7 @@ import io.headrace.codecs.name.RoutingKeyHash;
 import io.headrace.codecs.name.SegmentName;
 import io.headrace.connector.ConnectorLogCapture;
 import io.headrace.connector.ScalingHistory;
+import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
@@ -41,7 +42,6 @@ import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.test.junit5.InjectMiniCluster;
 import org.apache.flink.util.Collector;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -436,16 +436,20 @@ final class HandoverIT extends FlinkSourceTestBase {
         return options.boxed()
                 .flatMap(bits -> ScalingHistory.seeds()
                         .mapToObj(seed -> Arguments.of(
-                                seed * 16 + bits, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0)));
+                                seed, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0)));
     }
 
     @ParameterizedTest(name = "seed {0}, idleness {1}, alignment {2}, bounded {3}, unaligned {4}")
     @MethodSource("configurations")
-    @Tag("scaled")
+    @Seeded
     void emitsNoLateEventsOverRandomScaling(
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isBounded, boolean isUnaligned)
             throws Exception {
-        Random random = new Random(seed);
+        Random random = new Random(seed * 16
+                + (hasIdleness ? 1 : 0)
+                + (hasAlignment ? 2 : 0)
+                + (isBounded ? 4 : 0)
+                + (isUnaligned ? 8 : 0));
         StreamName stream = createWithoutHistory("a", 1 + random.nextInt(3));
         WatermarkStrategy<String> strategy = hasIdleness ? inOrder().withIdleness(IDLE_TIMEOUT) : inOrder();
         if (hasAlignment) {

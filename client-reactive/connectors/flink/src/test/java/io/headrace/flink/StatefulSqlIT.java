@@ -8,6 +8,7 @@ import io.headrace.client.EventWriter;
 import io.headrace.client.Serializers;
 import io.headrace.client.StreamName;
 import io.headrace.connector.ScalingHistory;
+import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.typeinfo.Types;
@@ -65,6 +67,7 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
 
     @ParameterizedTest
     @MethodSource("io.headrace.connector.ScalingHistory#seeds")
+    @Seeded
     void matchesBatchMode(long seed) throws Exception {
         ScalingHistory history = new ScalingHistory(client, scope, seed);
         for (int phase = 0; phase < TestTier.size(10, 30); phase++) {
@@ -163,19 +166,21 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
         return ScalingHistory.seeds()
                 .boxed()
                 .flatMap(seed -> IntStream.range(0, 8)
-                        .mapToObj(
-                                bits -> Arguments.of(seed + bits, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0)));
+                        .mapToObj(bits -> Arguments.of(seed, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0)));
     }
 
     @Tag("soak")
     @ParameterizedTest(name = "seed {0}, idleness {1}, alignment {2}, unaligned {3}")
     @MethodSource("liveConfigurations")
+    @Seeded
     void matchesBatchModeDuringScalingAndAfterRestore(
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isUnaligned) throws Exception {
-        ScalingHistory history = new ScalingHistory(client, scope, seed);
+        ScalingHistory history =
+                new ScalingHistory(client, scope, Objects.hash(seed, hasIdleness, hasAlignment, isUnaligned));
         String options = (hasIdleness ? IDLE : "") + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '"
                 + !isUnaligned + "'";
-        // Flink allows an idle segment's events to be late if the others are more than a step ahead. Without idleness, the job
+        // Flink allows an idle segment's events to be late if the others are more than a step ahead. Without idleness,
+        // the job
         // need not keep up: alignment pauses it as long as a segment has no events.
         Runnable beforeStep = hasIdleness ? () -> awaitRead(history) : () -> {};
         String savepoint = "";

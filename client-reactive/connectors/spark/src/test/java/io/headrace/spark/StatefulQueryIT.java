@@ -8,6 +8,7 @@ import io.headrace.client.HeadraceClient;
 import io.headrace.connector.HeadraceServer;
 import io.headrace.connector.ScalingHistory;
 import io.headrace.connector.SecondBoundary;
+import io.headrace.testkit.runner.Seeded;
 import io.headrace.testkit.runner.TestTier;
 import java.net.URI;
 import java.nio.file.Path;
@@ -36,6 +37,7 @@ final class StatefulQueryIT extends SparkTest {
 
     @ParameterizedTest
     @MethodSource(SEEDS)
+    @Seeded
     void matchesBatchModeWithSeparateSources(long seed, @TempDir Path checkpoint) throws Exception {
         ScalingHistory history = new ScalingHistory(CLIENT, "sources" + seed, seed);
         for (int phase = 0; phase < TestTier.size(10, 30); phase++) {
@@ -59,6 +61,7 @@ final class StatefulQueryIT extends SparkTest {
 
     @ParameterizedTest
     @MethodSource(SEEDS)
+    @Seeded
     void matchesBatchModeWithLimitAndRestart(long seed, @TempDir Path checkpoint) throws Exception {
         ScalingHistory history = new ScalingHistory(CLIENT, "limited" + seed, seed);
         Map<String, String> options = options(SERVER, history);
@@ -86,6 +89,7 @@ final class StatefulQueryIT extends SparkTest {
     @Tag("soak")
     @ParameterizedTest
     @MethodSource(SEEDS)
+    @Seeded
     void matchesBatchModeOnOldData(long seed, @TempDir Path directory) throws Exception {
         try (HeadraceServer server = HeadraceServer.start(directory);
                 HeadraceClient client = HeadraceClient.connect(URI.create(server.controller()))) {

@@ -48,8 +48,11 @@ final class SeedReporter
         }
         String test = context.getRequiredTestClass().getSimpleName() + "#"
                 + context.getRequiredTestMethod().getName();
-        String command = "mvn test -pl %s -am -Dtest='%s' -Dtest.tier=%s -D%s=%s"
-                .formatted(module(), test, TestTier.current(), Seeds.SEED_PROPERTY, seed);
+        // Integration tests need the packaged server and a profile.
+        String goal = test.contains("IT#")
+                ? "verify -Psoak -pl %s -am -Dtest=None -Dit.test='%s'".formatted(module(), test)
+                : "test -pl %s -am -Dtest='%s'".formatted(module(), test);
+        String command = "mvn %s -Dtest.tier=%s -D%s=%s".formatted(goal, TestTier.current(), Seeds.SEED_PROPERTY, seed);
         throw new AssertionError("seed " + seed + " failed; repeat it with\n" + command + "\n" + failure, failure);
     }
 
