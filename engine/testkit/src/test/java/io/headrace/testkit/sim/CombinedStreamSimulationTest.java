@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
-import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
 import io.headrace.testkit.runner.Seeded;
@@ -30,7 +29,6 @@ final class CombinedStreamSimulationTest {
     private static final String COMBINED = "s/all/0";
     private static final int SOURCES = 5;
 
-    private boolean isFinishing;
     private long connections;
 
     @Test
@@ -42,14 +40,12 @@ final class CombinedStreamSimulationTest {
             SimulatedTier tier = new SimulatedTier(simulation);
             PartitionSimulation<SegmentCommand, SegmentReply> cluster =
                     new PartitionSimulation<>(simulation, tier::machine, faults -> tier.storage.faults(faults.get()));
-            isFinishing = false;
             List<Client> sources = IntStream.range(0, SOURCES)
-                    .mapToObj(i -> new Client(simulation, cluster.partition, "s/e" + i + "/0"))
+                    .mapToObj(i -> new Client(simulation, cluster, "s/e" + i + "/0"))
                     .toList();
-            Client combined = new Client(simulation, cluster.partition, COMBINED);
+            Client combined = new Client(simulation, cluster, COMBINED);
             combined.create(null, () -> sources.forEach(source -> source.create(COMBINED, source::setUp)));
             cluster.runWithFaults(500_000);
-            isFinishing = true;
             cluster.heal(() -> sources.stream().allMatch(source -> source.isRead));
             combined.read();
             cluster.heal(() -> combined.isRead);
@@ -69,14 +65,14 @@ final class CombinedStreamSimulationTest {
         boolean isRead;
 
         private final Simulation simulation;
-        private final SimulatedPartition<SegmentCommand, SegmentReply> partition;
+        private final PartitionSimulation<SegmentCommand, SegmentReply> cluster;
         private final String segment;
         private final UUID writer = new UUID(1, 1);
         private final ByteBuf contents = Unpooled.buffer();
 
-        Client(Simulation simulation, SimulatedPartition<SegmentCommand, SegmentReply> partition, String segment) {
+        Client(Simulation simulation, PartitionSimulation<SegmentCommand, SegmentReply> cluster, String segment) {
             this.simulation = simulation;
-            this.partition = partition;
+            this.cluster = cluster;
             this.segment = segment;
         }
 
@@ -94,7 +90,7 @@ final class CombinedStreamSimulationTest {
         }
 
         private void append(long connection, long number) {
-            if (isFinishing) {
+            if (cluster.isHealing()) {
                 read();
                 return;
             }
@@ -160,23 +156,7 @@ final class CombinedStreamSimulationTest {
         }
 
         private void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
-            Runnable retry = () -> simulation.after(1_000, () -> send(command, onReply));
-            partition.owners().stream()
-                    .filter(owner -> owner.isServing())
-                    .max(Comparator.comparingLong(owner -> owner.epoch()))
-                    .ifPresentOrElse(
-                            owner -> owner.submit(command, new ReplyTo<SegmentReply>() {
-                                @Override
-                                public void reply(SegmentReply reply) {
-                                    simulation.after(500, () -> onReply.accept(reply));
-                                }
-
-                                @Override
-                                public void lost(String reason) {
-                                    retry.run();
-                                }
-                            }),
-                            retry);
+            cluster.send(command, 500, onReply);
         }
     }
 }

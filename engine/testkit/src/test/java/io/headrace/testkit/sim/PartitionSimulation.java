@@ -4,9 +4,11 @@ package io.headrace.testkit.sim;
 import io.headrace.engine.partition.NodeBudget;
 import io.headrace.engine.partition.PartitionBudgets;
 import io.headrace.engine.partition.PartitionOptions;
+import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.partition.StateMachine;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -19,6 +21,8 @@ import java.util.random.RandomGenerator;
 final class PartitionSimulation<C, R> {
     private static final long MAX_STEPS = 1_000_000;
     private static final long SETTLE_MICROS = 5_000_000;
+    private static final long RETRY_MICROS = 1_000;
+    private static final String NAME = "p0";
 
     final Simulation simulation;
     final SimulatedLogStore logs;
@@ -28,6 +32,7 @@ final class PartitionSimulation<C, R> {
     private final RandomGenerator random;
     private final OwnerFaultInjector faultInjector;
     private final Consumer<Supplier<Faults>> extraStorageFaults;
+    private boolean isHealing;
 
     PartitionSimulation(Simulation simulation, Supplier<? extends StateMachine<C, R>> machines) {
         this(simulation, (loop, self) -> machines.get(), faults -> {});
@@ -57,7 +62,7 @@ final class PartitionSimulation<C, R> {
                 random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(10_000),
                 random.nextBoolean() ? 600_000 : 1 + random.nextInt(2_000),
                 false);
-        this.partition = new SimulatedPartition<>(simulation, "p0", logs, checkpoints, machines, options);
+        this.partition = new SimulatedPartition<>(simulation, NAME, logs, checkpoints, machines, options);
         int maxIntervalMicros = 2_000 + random.nextInt(60_000);
         this.faultInjector = new OwnerFaultInjector(simulation, partition, maxIntervalMicros, this::changeFaults);
     }
@@ -79,6 +84,7 @@ final class PartitionSimulation<C, R> {
 
     /** Stops all faults, starts a final owner and waits for {@code done}. The final owner must not fail. */
     void heal(BooleanSupplier done) {
+        isHealing = true;
         faultInjector.stop();
         Faults slow = random.nextBoolean() ? Faults.NONE : Faults.slow(random);
         logs.faults(slow);
@@ -105,6 +111,37 @@ final class PartitionSimulation<C, R> {
         partition.crashAll();
         simulation.runUntilIdle(MAX_STEPS);
         partition.checkAllCompleted();
+    }
+
+    /**
+     * Sends a command to the latest serving owner until one replies. Once the faults have stopped, it avoids a replaced owner,
+     * whose reads can lack acknowledged appends.
+     *
+     * @param replyMicros the latency of the reply
+     */
+    void send(C command, long replyMicros, Consumer<R> onReply) {
+        Runnable retry = () -> simulation.after(RETRY_MICROS, () -> send(command, replyMicros, onReply));
+        partition.owners().stream()
+                .filter(owner -> owner.isServing() && (!isHealing || owner.epoch() == logs.writer(NAME)))
+                .max(Comparator.comparingLong(owner -> owner.epoch()))
+                .ifPresentOrElse(
+                        owner -> owner.submit(command, new ReplyTo<R>() {
+                            @Override
+                            public void reply(R reply) {
+                                simulation.after(replyMicros, () -> onReply.accept(reply));
+                            }
+
+                            @Override
+                            public void lost(String reason) {
+                                retry.run();
+                            }
+                        }),
+                        retry);
+    }
+
+    /** Returns whether the faults have stopped. */
+    boolean isHealing() {
+        return isHealing;
     }
 
     private void changeFaults() {

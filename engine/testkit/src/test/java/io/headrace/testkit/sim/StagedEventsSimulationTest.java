@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.codecs.record.NestedEventScanner.Search;
 import io.headrace.codecs.wire.EventFrames;
-import io.headrace.engine.partition.ReplyTo;
 import io.headrace.engine.segments.InternalSegmentCommand;
 import io.headrace.engine.segments.SegmentCommand;
 import io.headrace.engine.segments.SegmentReply;
@@ -15,7 +14,6 @@ import io.headrace.testkit.runner.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.UUID;
@@ -35,10 +33,9 @@ final class StagedEventsSimulationTest {
             SimulatedTier tier = new SimulatedTier(simulation);
             PartitionSimulation<SegmentCommand, SegmentReply> cluster =
                     new PartitionSimulation<>(simulation, tier::machine, faults -> tier.storage.faults(faults.get()));
-            Stager stager = new Stager(simulation, cluster.partition);
+            Stager stager = new Stager(simulation, cluster);
             stager.send(new SegmentCommand.Create(PARENT, 0, 0, 0), created -> stager.stageNext());
             cluster.runWithFaults(500_000);
-            stager.isFinishing = true;
             cluster.heal(() -> stager.isDone);
             merged.accept(stager.merged);
         });
@@ -48,20 +45,19 @@ final class StagedEventsSimulationTest {
     /** Carries on after every failure, so pieces get lost and merges reach owners that have not seen the appends. */
     private static final class Stager {
         private final Simulation simulation;
-        private final SimulatedPartition<SegmentCommand, SegmentReply> partition;
+        private final PartitionSimulation<SegmentCommand, SegmentReply> cluster;
         private int count;
         private int merged;
         private long mergedLength;
-        private boolean isFinishing;
         private boolean isDone;
 
-        Stager(Simulation simulation, SimulatedPartition<SegmentCommand, SegmentReply> partition) {
+        Stager(Simulation simulation, PartitionSimulation<SegmentCommand, SegmentReply> cluster) {
             this.simulation = simulation;
-            this.partition = partition;
+            this.cluster = cluster;
         }
 
         void stageNext() {
-            if (isFinishing) {
+            if (cluster.isHealing()) {
                 walk(0);
                 return;
             }
@@ -110,23 +106,7 @@ final class StagedEventsSimulationTest {
         }
 
         void send(SegmentCommand command, Consumer<SegmentReply> onReply) {
-            Runnable retry = () -> simulation.after(1_000, () -> send(command, onReply));
-            partition.owners().stream()
-                    .filter(owner -> owner.isServing())
-                    .max(Comparator.comparingLong(owner -> owner.epoch()))
-                    .ifPresentOrElse(
-                            owner -> owner.submit(command, new ReplyTo<SegmentReply>() {
-                                @Override
-                                public void reply(SegmentReply reply) {
-                                    simulation.after(100, () -> onReply.accept(reply));
-                                }
-
-                                @Override
-                                public void lost(String reason) {
-                                    retry.run();
-                                }
-                            }),
-                            retry);
+            cluster.send(command, 100, onReply);
         }
     }
 }
