@@ -223,8 +223,9 @@ final class HandoverPlanner {
         String stream = SegmentNames.stream(segment);
         int epoch = SegmentName.epochOf(SegmentNames.id(segment));
         return lowestWatermark(entry -> !entry.isCurrent
-                && SegmentNames.stream(entry.split.splitId()).equals(stream)
-                && SegmentName.epochOf(SegmentNames.id(entry.split.splitId())) < epoch);
+                        && SegmentNames.stream(entry.split.splitId()).equals(stream)
+                        && SegmentName.epochOf(SegmentNames.id(entry.split.splitId())) < epoch)
+                .orElse(Long.MIN_VALUE);
     }
 
     /** Returns the segments that make up the job's position. */
@@ -233,12 +234,8 @@ final class HandoverPlanner {
                 .filter(entry -> entry.phase == Phase.UNASSIGNED ? ledger.isReady(entry) : !entry.isResolved());
     }
 
-    private long lowestWatermark(Predicate<LedgerEntry> selection) {
-        return position()
-                .filter(selection)
-                .mapToLong(entry -> entry.watermark)
-                .min()
-                .orElse(Long.MIN_VALUE);
+    private OptionalLong lowestWatermark(Predicate<LedgerEntry> selection) {
+        return position().filter(selection).mapToLong(entry -> entry.watermark).min();
     }
 
     /**
@@ -338,8 +335,9 @@ final class HandoverPlanner {
         OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
         isHoldingForBacklog = backlog.isPresent();
         if (!unflushed.isEmpty() || isHoldingForBacklog) {
-            // A hold raises the watermark of a reader without active segments, which must not pass the job's.
-            long slowest = lowestWatermark(entry -> !entry.isIdle || entry.backlog != null);
+            // A hold raises the watermark of a reader without active segments, which must not pass the job's. If all
+            // segments are idle, the readers follow the backlog, or alignment could keep one of them paused.
+            long slowest = lowestWatermark(entry -> !entry.isIdle).orElse(backlog.orElse(Long.MIN_VALUE));
             unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));
             backlog.ifPresent(millis ->
                     readersNotJoining().forEach(reader -> limits.merge(reader, Math.min(millis, slowest), Math::min)));

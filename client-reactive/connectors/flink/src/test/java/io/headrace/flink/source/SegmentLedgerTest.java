@@ -335,6 +335,22 @@ final class SegmentLedgerTest {
         assertThat(limitOfActiveReader(ledger)).isEqualTo(11);
     }
 
+    @Test
+    void advancesHoldForBacklogThatWaitsForIdlePredecessor() {
+        SegmentLedger ledger = afterIdleMerge();
+        String merged = split(3).splitId();
+        report(ledger, 2, 50, true);
+        ledger.handovers().updateWatermarks(1, Map.of(merged, new SegmentWatermark(40, false)));
+        ledger.finish(1, merged, 100);
+        ledger.setSuccessors(
+                merged, List.of(new SegmentLedger.SuccessorSplit(split(4), List.of(split(2).splitId(), merged))));
+        assertThat(ledger.assign(3, 0)).isEmpty();
+
+        checkpoint(ledger, 2);
+
+        assertThat(limitOfActiveReader(ledger)).isEqualTo(40);
+    }
+
     /** Reader 0 would stand still until the next regular checkpoint, and under watermark alignment so would reader 1. */
     @ParameterizedTest(name = "remaining segment idle: {0}")
     @ValueSource(booleans = {true, false})
