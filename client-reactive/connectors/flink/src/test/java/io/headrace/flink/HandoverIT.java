@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -445,11 +446,7 @@ final class HandoverIT extends FlinkSourceTestBase {
     void emitsNoLateEventsOverRandomScaling(
             long seed, boolean hasIdleness, boolean hasAlignment, boolean isBounded, boolean isUnaligned)
             throws Exception {
-        Random random = new Random(seed * 16
-                + (hasIdleness ? 1 : 0)
-                + (hasAlignment ? 2 : 0)
-                + (isBounded ? 4 : 0)
-                + (isUnaligned ? 8 : 0));
+        Random random = new Random(Objects.hash(seed, hasIdleness, hasAlignment, isBounded, isUnaligned));
         StreamName stream = createWithoutHistory("a", 1 + random.nextInt(3));
         WatermarkStrategy<String> strategy = hasIdleness ? inOrder().withIdleness(IDLE_TIMEOUT) : inOrder();
         if (hasAlignment) {

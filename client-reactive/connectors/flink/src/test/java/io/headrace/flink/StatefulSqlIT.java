@@ -179,9 +179,8 @@ final class StatefulSqlIT extends FlinkSourceTestBase {
                 new ScalingHistory(client, scope, Objects.hash(seed, hasIdleness, hasAlignment, isUnaligned));
         String options = (hasIdleness ? IDLE : "") + (hasAlignment ? ALIGNED : "") + ", 'scan.key-order' = '"
                 + !isUnaligned + "'";
-        // Flink allows an idle segment's events to be late if the others are more than a step ahead. Without idleness,
-        // the job
-        // need not keep up: alignment pauses it as long as a segment has no events.
+        // Flink allows an idle segment's events to be late if the others are more than a step ahead.
+        // Without idleness, the job need not keep up: alignment pauses it while a segment has no events.
         Runnable beforeStep = hasIdleness ? () -> awaitRead(history) : () -> {};
         String savepoint = "";
         for (int parallelism : List.of(4, 3)) {

@@ -54,8 +54,8 @@ final class LedgerEntry {
     boolean isIdle;
 
     /**
-     * The checkpoint by which the reader has caught up, if the segment resumed while a {@link BacklogHold} prevented that. Successors
-     * inherit it.
+     * The checkpoint by which the reader has caught up, if the segment resumed while a {@link BacklogHold} prevented that. It is
+     * {@link #NO_CHECKPOINT} until one starts after the hold, and {@link Long#MIN_VALUE} for other segments. Successors inherit it.
      */
     long catchUpCheckpoint = Long.MIN_VALUE;
 

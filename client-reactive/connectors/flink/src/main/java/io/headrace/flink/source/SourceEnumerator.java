@@ -349,7 +349,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
                         context.signalNoMoreSplits(subtask);
                     });
         }
-        triggerCheckpoint();
+        triggerCheckpoint(); // last, so that retired subtasks request none
     }
 
     /** Returns whether a checkpoint or the end of the input will flush the operators. */
