@@ -389,7 +389,7 @@ public final class ControlVerticle extends VerticleBase {
                 new Origin(Origin.CONTROLLER, addressOf(call)),
                 vertx.getOrCreateContext(),
                 Channels.of(call.connection()),
-                call.response(),
+                call,
                 memory);
         call.errorHandler(reset -> responder.cancel());
         if (responder.action.operation().isPublic()) {
@@ -572,7 +572,7 @@ public final class ControlVerticle extends VerticleBase {
         private final Context context;
         private final Channel connection;
         private final ResponseQueue responses;
-        private final GrpcServerResponse<?, A> response;
+        private final GrpcServerRequest<?, A> call;
         private final CallScheduler.Reservation memory;
         private final ChannelFutureListener onClosed = closed -> cancel();
 
@@ -597,7 +597,7 @@ public final class ControlVerticle extends VerticleBase {
                 Origin origin,
                 Context context,
                 Channel connection,
-                GrpcServerResponse<?, A> response,
+                GrpcServerRequest<?, A> call,
                 CallScheduler.Reservation memory) {
             this.procedure = procedure;
             this.action = action;
@@ -606,7 +606,7 @@ public final class ControlVerticle extends VerticleBase {
             this.context = context;
             this.connection = connection;
             this.responses = ResponseQueue.of(connection);
-            this.response = response;
+            this.call = call;
             this.memory = memory;
         }
 
@@ -624,7 +624,12 @@ public final class ControlVerticle extends VerticleBase {
             }
         }
 
+        /**
+         * Ends the reservation. The stream stays open until the caller has read the response, so from now on neither its handlers
+         * nor its pending writes may refer to this object, which retains the decoded request.
+         */
         private void release() {
+            call.errorHandler(ignored -> {});
             var unused = connection.closeFuture().removeListener(onClosed);
             memory.release();
         }
@@ -672,6 +677,7 @@ public final class ControlVerticle extends VerticleBase {
                 fail(GrpcStatus.RESOURCE_EXHAUSTED, memory.limitMessage());
                 return;
             }
+            GrpcServerResponse<?, A> response = call.response();
             end(() -> {
                 Future<Void> written = response.write(built);
                 // End the call only after the write completes: Vert.x fails if the caller disconnects while the end is
@@ -688,8 +694,8 @@ public final class ControlVerticle extends VerticleBase {
             if (status == GrpcStatus.UNAVAILABLE || status == GrpcStatus.DEADLINE_EXCEEDED) {
                 onUnknownOutcome.run();
             }
-            context.runOnContext(v ->
-                    end(() -> response.status(status).statusMessage(message).end()));
+            context.runOnContext(v -> end(
+                    () -> call.response().status(status).statusMessage(message).end()));
         }
 
         /**
@@ -697,17 +703,18 @@ public final class ControlVerticle extends VerticleBase {
          * failed future, depending on timing.
          */
         private void end(Supplier<Future<Void>> end) {
+            String name = procedure; // see release()
             try {
-                end.get().onFailure(this::onCallerDisconnected);
+                end.get().onFailure(cause -> onCallerDisconnected(name, cause));
             } catch (IllegalStateException e) {
-                onCallerDisconnected(e);
+                onCallerDisconnected(name, e);
             } finally {
                 outcome = null;
                 release();
             }
         }
 
-        private void onCallerDisconnected(Throwable cause) {
+        private static void onCallerDisconnected(String procedure, Throwable cause) {
             LOG.debug("Caller of {} cancelled or disconnected: {}", procedure, cause.toString());
         }
     }

@@ -103,7 +103,7 @@ final class ControllerIsolationIT {
                 .setStreamInfo(stream(TARGET))
                 .addAllNewKeyRanges(Collections.nCopies(200_000, ScaleRequest.KeyRangeEntry.getDefaultInstance()))
                 .build();
-        overload(TestTier.size(20, 80), 1, "scale", request, Behavior.STOPS_READING);
+        overload(80, 1, "scale", request, Behavior.STOPS_READING);
     }
 
     @Test
