@@ -405,11 +405,13 @@ public final class ControlVerticle extends VerticleBase {
                 login.cancel(false);
             });
             Channels.cancelOnClose(responder.connection, login);
-            var unused = login.whenComplete((principal, failure) -> {
-                if (!login.isCancelled()) {
-                    responder.context.runOnContext(v -> onLoginCompleted(procedure, request, login, responder));
+            var unused = login.whenComplete((principal, failure) -> responder.context.runOnContext(v -> {
+                if (login.isCancelled()) {
+                    responder.release();
+                } else {
+                    onLoginCompleted(procedure, request, login, responder);
                 }
-            });
+            }));
         }
     }
 

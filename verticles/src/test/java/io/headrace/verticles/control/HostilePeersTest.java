@@ -11,6 +11,7 @@ import static io.headrace.verticles.control.ControlFixtures.createStream;
 import static io.headrace.verticles.control.ControlFixtures.fixed;
 import static io.headrace.verticles.control.ControlFixtures.withStream;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -21,6 +22,11 @@ import io.headrace.codecs.control.ScaleRequest;
 import io.headrace.codecs.control.ScaleResponse;
 import io.headrace.codecs.control.ScopeInfo;
 import io.headrace.codecs.control.SegmentRanges;
+import io.headrace.security.AccessService;
+import io.headrace.security.Principal;
+import io.headrace.security.Resource;
+import io.headrace.security.StoreToken;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.junit5.VertxExtension;
@@ -35,8 +41,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -286,6 +297,55 @@ final class HostilePeersTest {
 
         assertThat(result.status()).isEqualTo(GrpcStatus.RESOURCE_EXHAUSTED);
         assertThat(result.text()).contains("fewer");
+    }
+
+    /** An address has room for only one of these requests. */
+    @Test
+    void releasesCallThatIsCancelledDuringLogin() {
+        ScaleRequest request = ScaleRequest.newBuilder()
+                .setStreamInfo(STREAM)
+                .addAllNewKeyRanges(Collections.nCopies(200_000, ScaleRequest.KeyRangeEntry.getDefaultInstance()))
+                .build();
+        QueuedLogins logins = new QueuedLogins();
+        try (TestController secured = new TestController(vertx, logins)) {
+            var unused =
+                    catchThrowable(() -> secured.call("scale", request, ScaleResponse.getDefaultInstance(), call -> {
+                        Context client = vertx.getOrCreateContext();
+                        logins.onQueued = login -> client.runOnContext(v -> call.cancel());
+                        return call;
+                    }));
+            eventually(() -> logins.last.isCancelled());
+            logins.onQueued = login -> login.complete(AccessService.UNRESTRICTED);
+
+            TestController.CallResult<ScaleResponse> result =
+                    secured.call("scale", request, ScaleResponse.getDefaultInstance());
+
+            assertThat(result.status()).as(result.text()).isNotEqualTo(GrpcStatus.RESOURCE_EXHAUSTED);
+        }
+    }
+
+    /** Reports each login once the listener has started to wait for it. */
+    private static final class QueuedLogins implements AccessService {
+        volatile Consumer<CompletableFuture<Principal>> onQueued = login -> {};
+        volatile CompletableFuture<Principal> last = new CompletableFuture<>();
+
+        @Override
+        public CompletionStage<Principal> authenticate(@Nullable String authorization) {
+            CompletableFuture<Principal> login = new CompletableFuture<>();
+            last = login;
+            Vertx.currentContext().runOnContext(v -> onQueued.accept(login));
+            return login;
+        }
+
+        @Override
+        public String issueStoreToken(Principal principal, Map<Resource, io.headrace.security.Level> levels) {
+            return "";
+        }
+
+        @Override
+        public StoreToken parseStoreToken(String storeToken) {
+            return OPEN.parseStoreToken(storeToken);
+        }
     }
 
     /** A compressed message could expand by a factor of 1,000. */
