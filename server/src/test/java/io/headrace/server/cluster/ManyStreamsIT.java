@@ -19,6 +19,7 @@ import io.headrace.client.WriterOptions;
 import io.headrace.codecs.name.Slots;
 import io.headrace.server.DirectoryTrees;
 import io.headrace.server.partition.NodePartitions;
+import io.headrace.server.partition.PartitionCounts;
 import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ServerProcess;
@@ -106,8 +107,8 @@ final class ManyStreamsIT {
     }
 
     private static boolean killOwnerOfScope(ProcessCluster cluster) throws Exception {
-        int defaultPartitions = 16;
-        String partition = NodePartitions.streamsName(Slots.ofScope(SCOPE) * defaultPartitions / Slots.COUNT);
+        int partitions = PartitionCounts.CLUSTER.streamsPartitions();
+        String partition = NodePartitions.streamsName(Slots.ofScope(SCOPE) * partitions / Slots.COUNT);
         for (ServerProcess node : cluster.nodes()) {
             URI address = URI.create("http://" + node.awaitReady().http());
             if ("serving"
