@@ -242,7 +242,7 @@ public final class StoreConnection {
         pending.timer = loop.schedule(deadline, () -> {
             unregister(pending.id);
             promise.tryFail(new UnavailableException("segment store " + node + " did not respond to "
-                    + command.getClass().getSimpleName() + " within " + deadline));
+                    + command.getClass().getSimpleName() + " before the deadline"));
         });
         send(command);
         return promise.future();
