@@ -28,12 +28,16 @@ import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A gRPC client for the controller service, confined to one event loop. Transient failures are retried on the next
  * controller until the deadline.
  */
 public final class ControllerRpcClient {
+    private static final Logger LOG = LoggerFactory.getLogger(ControllerRpcClient.class);
+
     private static final ServiceName SERVICE =
             ServiceName.create("io.pravega.controller.stream.api.grpc.v1", "ControllerService");
 
@@ -145,6 +149,11 @@ public final class ControllerRpcClient {
         });
     }
 
+    /** The affected calls fail and are retried. Without a handler, Vert.x would log an error for each of them. */
+    private static void onConnectionError(Throwable cause) {
+        LOG.debug("Error on a controller connection", cause);
+    }
+
     private final class Call<Q extends Message, A extends Message> {
         private final String method;
         private final Q message;
@@ -196,6 +205,7 @@ public final class ControllerRpcClient {
             });
             client.request(controller, rpc)
                     .compose(request -> {
+                        request.connection().exceptionHandler(ControllerRpcClient::onConnectionError);
                         request.timeout(timeoutNanos, TimeUnit.NANOSECONDS);
                         credentials.ifPresent(
                                 value -> request.headers().set(HttpHeaders.AUTHORIZATION, value.authorization()));

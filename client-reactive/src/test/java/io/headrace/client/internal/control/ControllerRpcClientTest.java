@@ -4,6 +4,9 @@ package io.headrace.client.internal.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.Empty;
 import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
@@ -37,6 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 final class ControllerRpcClientTest {
     private final Vertx vertx = Vertx.vertx();
@@ -104,6 +108,34 @@ final class ControllerRpcClientTest {
                         .isInstanceOf(UnavailableException.class);
             }
         }
+    }
+
+    /** Vert.x cancels a call at its deadline even if its connection has closed, and that write fails. */
+    @Test
+    void logsNoErrorForCallOnClosedConnection() {
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        URI controller = listen(request -> {
+            if (isFirst.getAndSet(false)) {
+                var unused = request.connection().close();
+            }
+        });
+        ClientOptions options = ClientOptions.of(controller).withLoops(1).withDeadline(Duration.ofMillis(500));
+        Logger logger = (Logger) LoggerFactory.getLogger("io.vertx.core.net.impl.ConnectionBase");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try (HeadraceClient client = HeadraceClient.connect(options)) {
+            // The last call ends after the deadline of the closed connection's call.
+            for (boolean isLast = false; !isLast; ) {
+                isLast = !isFirst.get();
+                assertThatThrownBy(() ->
+                                client.administration().createScope("scope").blockingGet())
+                        .isInstanceOf(UnavailableException.class);
+            }
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list).isEmpty();
     }
 
     /** The deadline ends before the attempt at the first controller would time out. */
