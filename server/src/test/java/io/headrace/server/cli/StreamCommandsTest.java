@@ -32,6 +32,13 @@ import org.junit.jupiter.api.Test;
 final class StreamCommandsTest extends CommandTest {
 
     @Test
+    void rejectsNameOfInternalStream() {
+        ok("scope create " + scope);
+
+        assertThat(failsWithUsageError("stream create " + scope + "/_a")).contains("\"_a\"", "leading underscore");
+    }
+
+    @Test
     void createsListsAndDeletesScopes() {
         assertThat(ok("scope create " + scope).out()).isEqualTo("created scope " + scope + "\n");
         assertThat(fails("scope create " + scope)).contains("already exists", "--if-absent");

@@ -11,6 +11,7 @@ import io.headrace.client.admin.OpenTransaction;
 import io.headrace.client.admin.StreamTransactions;
 import io.headrace.client.spi.admin.ManualScaler;
 import io.headrace.codecs.name.NameRange;
+import io.headrace.codecs.name.Names;
 import io.headrace.formats.ReadPositionFormat;
 import io.headrace.server.cli.session.CommandSession;
 import io.headrace.server.cli.session.CommandSubject;
@@ -43,6 +44,10 @@ final class StreamCommands {
             @Mixin StreamConfigOptions settings,
             @Option(names = "--if-absent", description = "Does nothing if the stream already exists.") boolean ifAbsent)
             throws InterruptedException {
+        if (!Names.isUserName(stream.name())) {
+            throw CommandException.badUsage(
+                    "invalid stream name \"" + stream.name() + "\": " + Names.describeRule(Names.MAX_USER_NAME));
+        }
         StreamConfiguration configuration = settings.applyTo(StreamConfiguration.fixed(1));
         connection.run(CommandSubject.stream(stream), session -> {
             boolean created =
