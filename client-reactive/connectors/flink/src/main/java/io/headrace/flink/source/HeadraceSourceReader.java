@@ -73,6 +73,7 @@ public final class HeadraceSourceReader<T>
         this.open = open;
         this.holds = new WatermarkHolds(
                 unreadBytes(client),
+                System::nanoTime,
                 emitter::eventCount,
                 () -> context.sendSourceEventToCoordinator(new FlushRequest()),
                 splitFetcherManager.getQueue()::notifyAvailable);

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.common.eventtime.WatermarkOutput;
 import org.apache.flink.api.common.eventtime.WatermarkOutputMultiplexer;
+import org.apache.flink.api.common.eventtime.WatermarksWithIdleness;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceOutput;
 import org.apache.flink.runtime.util.EnvironmentInformation;
@@ -30,6 +31,7 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
     private final @Nullable WatermarkOutputMultiplexer multiplexer;
 
     private final Consumer<String> beforeRelease;
+    private final long idleTimeoutNanos;
 
     /** Flink's fields, by class and name. */
     private final Map<Class<?>, Map<String, Field>> fields = new HashMap<>();
@@ -46,14 +48,23 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
         this.multiplexer = output.getClass().getEnclosingClass() == NoOpTimestampsAndWatermarks.class
                 ? null
                 : (WatermarkOutputMultiplexer) read(read(output, "splitLocalOutputs"), "watermarkMultiplexer");
+        this.idleTimeoutNanos = multiplexer != null
+                        && read(SourceOutputWithWatermarks.class, output, "watermarkGenerator")
+                                instanceof WatermarksWithIdleness<?> generator
+                ? (Long) read(read(generator, "idlenessTimer"), "maxIdleTimeNanos")
+                : 0;
     }
 
     private Object read(Object owner, String name) {
+        return read(owner.getClass(), owner, name);
+    }
+
+    private Object read(Class<?> declaring, Object owner, String name) {
         try {
-            Map<String, Field> known = fields.computeIfAbsent(owner.getClass(), absent -> new HashMap<>());
+            Map<String, Field> known = fields.computeIfAbsent(declaring, absent -> new HashMap<>());
             Field field = known.get(name);
             if (field == null) {
-                field = owner.getClass().getDeclaredField(name);
+                field = declaring.getDeclaredField(name);
                 field.setAccessible(true);
                 known.put(name, field);
             }
@@ -64,6 +75,11 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
                             + "; use a connector release that supports this version",
                     e);
         }
+    }
+
+    /** Returns the timeout of {@code withIdleness}, or 0 if the watermark strategy has none. */
+    long idleTimeoutNanos() {
+        return idleTimeoutNanos;
     }
 
     /** Returns a split's watermark, and whether Flink's idle timeout has expired for it. */

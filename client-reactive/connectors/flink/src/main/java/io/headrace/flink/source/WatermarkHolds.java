@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>until its initial assignment is complete,
  *   <li>for a finished segment, until the enumerator knows its successors,
  *   <li>for the enumerator's {@link WatermarkHold},
- *   <li>for a segment without new events, until it has exceeded the idle timeout and the server confirms that none are unread,
+ *   <li>for a segment without new events, until its {@link IdleTimer} has expired and the server confirms that none are unread,
  *   <li>if the job {@linkplain HandoverPolicy#buffersEvents buffers events}, until a checkpoint has flushed the last ones.
  * </ul>
  *
@@ -40,6 +40,7 @@ final class WatermarkHolds {
     private static final class Activity {
         private long offset = -1;
         private boolean isQuiet = true;
+        private @Nullable IdleTimer timer;
         private @Nullable CompletableFuture<Boolean> isFullyRead;
         private long lookupNanos;
         private @Nullable CompletableFuture<Long> backlogEnd;
@@ -52,6 +53,7 @@ final class WatermarkHolds {
     private record Finished(SegmentSplit split, long millis) {}
 
     private final Function<SegmentSplit, Single<Long>> unreadBytes;
+    private final LongSupplier nanoTime;
     private final LongSupplier emittedEvents;
     private final Runnable requestFlush;
     private final Runnable wakeUp;
@@ -69,16 +71,19 @@ final class WatermarkHolds {
      * Creates the holds of a subtask that is starting.
      *
      * @param unreadBytes asks the server for the number of bytes after a position
+     * @param nanoTime a monotonic clock
      * @param emittedEvents returns the number of events that the subtask has emitted
      * @param requestFlush sends a {@link FlushRequest}
      * @param wakeUp called on any thread when a {@link #check} is due
      */
     WatermarkHolds(
             Function<SegmentSplit, Single<Long>> unreadBytes,
+            LongSupplier nanoTime,
             LongSupplier emittedEvents,
             Runnable requestFlush,
             Runnable wakeUp) {
         this.unreadBytes = unreadBytes;
+        this.nanoTime = nanoTime;
         this.emittedEvents = emittedEvents;
         this.requestFlush = requestFlush;
         this.wakeUp = wakeUp;
@@ -175,12 +180,19 @@ final class WatermarkHolds {
     private void check(SegmentState segment, Activity activity, SplitOutputs<?> outputs) {
         activity.isQuiet = activity.offset < 0 || activity.offset == segment.offset();
         activity.offset = segment.offset();
+        if (activity.timer == null || !activity.isQuiet) {
+            activity.timer = new IdleTimer(outputs.idleTimeoutNanos(), nanoTime);
+        }
         CompletableFuture<Boolean> lookup = activity.isFullyRead;
-        if (!activity.isQuiet || !outputs.watermarkOf(segment.name()).isIdle()) {
+        if (!activity.isQuiet
+                || !activity.timer.poll(() -> unreadBytes.apply(segment.unread()))
+                || !outputs.watermarkOf(segment.name()).isIdle()) {
             activity.isFullyRead = null;
         } else if (lookup == null
-                || (lookup.isDone() && !activity.isIdle() && System.nanoTime() - activity.lookupNanos > RETRY_NANOS)) {
-            activity.lookupNanos = System.nanoTime();
+                || (lookup.isDone()
+                        && !activity.isIdle()
+                        && nanoTime.getAsLong() - activity.lookupNanos > RETRY_NANOS)) {
+            activity.lookupNanos = nanoTime.getAsLong();
             activity.isFullyRead = unreadBytes
                     .apply(segment.unread())
                     .map(bytes -> bytes == 0)

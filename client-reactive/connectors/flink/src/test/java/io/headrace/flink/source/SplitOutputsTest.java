@@ -4,8 +4,10 @@ package io.headrace.flink.source;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivex.rxjava3.core.Single;
+import io.reactivex.rxjava3.subjects.SingleSubject;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -19,18 +21,42 @@ import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.runtime.io.PushingAsyncDataInput.DataOutput;
 import org.apache.flink.streaming.runtime.tasks.ProcessingTimeService;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
+import org.apache.flink.util.clock.ManualClock;
 import org.apache.flink.util.clock.SystemClock;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what Flink's own source output emits for a hold. */
 final class SplitOutputsTest {
 
+    private static final int IDLE_SECONDS = 5;
+    private static final SegmentSplit SPLIT = new SegmentSplit("s/a/0.#epoch.0", 0, 0, Long.MAX_VALUE, false);
+
     private final List<Object> emitted = new ArrayList<>();
+    private final Semaphore checksDue = new Semaphore(1);
+    private final ManualClock clock = new ManualClock();
+
+    /** The server's response to each request for the number of unread bytes. */
+    private SingleSubject<Long> response = SingleSubject.create();
+
+    private int requests;
+
+    private final WatermarkHolds holds = new WatermarkHolds(
+            position -> {
+                requests++;
+                return response;
+            },
+            clock::relativeTimeNanos,
+            () -> 0,
+            () -> {},
+            checksDue::release);
 
     @SuppressWarnings("unchecked")
     private final SplitOutputs<String> outputs = new SplitOutputs<>(
             TimestampsAndWatermarks.createProgressiveEventTimeLogic(
-                            WatermarkStrategy.<String>forMonotonousTimestamps(),
+                            WatermarkStrategy.<String>forMonotonousTimestamps()
+                                    .withIdleness(Duration.ofSeconds(IDLE_SECONDS)),
                             new UnregisteredMetricsGroup(),
                             recorder(ProcessingTimeService.class, new ArrayList<>()),
                             0,
@@ -50,6 +76,25 @@ final class SplitOutputsTest {
         }));
     }
 
+    private void open() throws InterruptedException {
+        outputs.createOutputForSplit(SPLIT.splitId());
+        holds.onOpened(SPLIT.splitId());
+        holds.completeStart(false);
+        checkEachSecond(1, 0);
+    }
+
+    private void checkEachSecond(int seconds, long offset) throws InterruptedException {
+        for (int i = 0; i < seconds; i++) {
+            assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
+            clock.advanceTime(Duration.ofSeconds(1));
+            holds.check(List.of(new SegmentState(SPLIT.withOffset(offset))), outputs);
+        }
+    }
+
+    private void expireIdleTimeout() {
+        outputs.createOutputForSplit(SPLIT.splitId()).markIdle();
+    }
+
     /** Even a moment of idleness lets the next operator's watermark pass a subtask that starts late. */
     @Test
     void staysActiveFromStart() {
@@ -61,16 +106,59 @@ final class SplitOutputsTest {
     /** Flink's idle flag, set during an outage, outlasts the first events until the next periodic watermark. */
     @Test
     void staysActiveWhenSegmentResumesAfterOutage() throws InterruptedException {
-        Semaphore checksDue = new Semaphore(0);
-        WatermarkHolds holds = new WatermarkHolds(position -> Single.never(), () -> 0, () -> {}, checksDue::release);
-        SegmentSplit split = new SegmentSplit("s/a/0.#epoch.0", 0, 0, Long.MAX_VALUE, false);
-        holds.onOpened(split.splitId());
-        holds.completeStart(false);
-        holds.check(List.of(new SegmentState(split)), outputs);
-        outputs.createOutputForSplit(split.splitId()).markIdle();
+        open();
+        expireIdleTimeout();
 
-        assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
-        holds.check(List.of(new SegmentState(split.withOffset(10))), outputs);
+        checkEachSecond(1, 10);
+
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+    }
+
+    @Test
+    void becomesIdleWithTimeoutIfServerResponds() throws InterruptedException {
+        response.onSuccess(0L);
+        open();
+        checkEachSecond(IDLE_SECONDS - 1, 0);
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+
+        expireIdleTimeout();
+        checkEachSecond(1, 0);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+
+        checkEachSecond(2, 0);
+        assertThat(requests).isEqualTo(IDLE_SECONDS);
+    }
+
+    /** The server returns before the writers have resent their events, whether or not Flink's timeout has expired by then. */
+    @ParameterizedTest
+    @ValueSource(ints = {IDLE_SECONDS - 1, IDLE_SECONDS + 1})
+    void excludesOutageFromIdleTimeout(int outageSeconds) throws InterruptedException {
+        response.onSuccess(0L);
+        open();
+        checkEachSecond(IDLE_SECONDS - 1, 0);
+        checkEachSecond(1, 10);
+        response = SingleSubject.create();
+        checkEachSecond(outageSeconds, 10);
+        expireIdleTimeout();
+
+        response.onSuccess(0L);
+        checkEachSecond(IDLE_SECONDS - 1, 10);
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+
+        checkEachSecond(1, 10);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
+    @Test
+    void excludesFailedRequestsFromIdleTimeout() throws InterruptedException {
+        response.onError(new IOException("unavailable"));
+        open();
+        expireIdleTimeout();
+        checkEachSecond(IDLE_SECONDS + 1, 0);
+
+        response = SingleSubject.create();
+        response.onSuccess(0L);
+        checkEachSecond(IDLE_SECONDS - 1, 0);
 
         assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
     }
