@@ -27,6 +27,7 @@ import org.apache.flink.streaming.api.functions.async.ResultFuture;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests jobs in which no checkpoint can keep a merged segment's events from overtaking those of its predecessors. */
@@ -68,6 +69,9 @@ final class KeyOrderIT extends FlinkSourceTestBase {
 
     enum Job {
         NO_CHECKPOINTS(KeyOrderIT::byKey),
+        NO_CHECKPOINTS_WITH_WATERMARK_OPERATOR(events -> byKey(assignWatermarks(events))),
+        WATERMARK_OPERATOR(events -> byKey(assignWatermarks(events))),
+        REBALANCE(DataStream::rebalance),
         UNALIGNED(KeyOrderIT::byKey),
         ASYNC(events -> byKey(ordered(events))),
         ASYNC_IN_NEXT_TASK(events -> byKey(ordered(events.map(event -> event).disableChaining()))),
@@ -85,7 +89,7 @@ final class KeyOrderIT extends FlinkSourceTestBase {
             Configuration settings = FlinkSourceTestBase.settings("")
                     .set(CheckpointingOptions.ENABLE_UNALIGNED, name().startsWith("UNALIGNED"))
                     .set(RestartStrategyOptions.RESTART_STRATEGY_FIXED_DELAY_ATTEMPTS, Integer.MAX_VALUE);
-            if (this == NO_CHECKPOINTS) {
+            if (name().startsWith("NO_CHECKPOINTS")) {
                 settings.removeConfig(CheckpointingOptions.CHECKPOINTING_INTERVAL);
             }
             return settings;
@@ -94,6 +98,10 @@ final class KeyOrderIT extends FlinkSourceTestBase {
 
     private static DataStream<String> byKey(DataStream<String> events) {
         return events.keyBy(event -> event.substring(0, event.indexOf('/')));
+    }
+
+    private static DataStream<String> assignWatermarks(DataStream<String> events) {
+        return events.assignTimestampsAndWatermarks(WatermarkStrategy.forMonotonousTimestamps());
     }
 
     private static DataStream<String> ordered(DataStream<String> events) {
@@ -186,8 +194,32 @@ final class KeyOrderIT extends FlinkSourceTestBase {
                 .hasMessageContaining("keyOrder(false)");
     }
 
+    /** The operators of the subtasks without segments would never emit a watermark. */
+    @Test
+    void rejectsWatermarkOperatorWithoutCheckpoints() {
+        StreamName stream = createWithEvents("a", 2);
+
+        assertThatThrownBy(() -> awaitEnd(start(
+                        Job.NO_CHECKPOINTS_WITH_WATERMARK_OPERATOR,
+                        source(stream).boundedBy(StoppingPosition.latest()),
+                        1)))
+                .rootCause()
+                .hasMessageContainingAll("enable checkpointing", "fromSource", "keyOrder(false)");
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"NO_CHECKPOINTS", "UNALIGNED", "ASYNC"})
+    @CsvSource({"WATERMARK_OPERATOR, Events can become late", "REBALANCE, loses key order"})
+    void warnsAboutOperatorThatUndoesGuarantee(Job job, String warning) throws Exception {
+        StreamName stream = createWithEvents("a", 2);
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            awaitEnd(start(job, source(stream).boundedBy(StoppingPosition.latest()), 1));
+
+            assertThat(log.text()).contains(warning);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_CHECKPOINTS", "NO_CHECKPOINTS_WITH_WATERMARK_OPERATOR", "UNALIGNED", "ASYNC"})
     void readsInParallelWithoutKeyOrder(Job job) throws Exception {
         StreamName stream = createWithEvents("a", 2);
         start(job, source(stream).keyOrder(false), SUBTASKS);

@@ -18,6 +18,9 @@ import org.apache.flink.streaming.api.datastream.AsyncDataStream;
 import org.apache.flink.streaming.api.graph.NonChainedOutput;
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.async.AsyncWaitOperatorFactory;
+import org.apache.flink.streaming.runtime.partitioner.RebalancePartitioner;
+import org.apache.flink.streaming.runtime.partitioner.RescalePartitioner;
+import org.apache.flink.streaming.runtime.partitioner.ShufflePartitioner;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +39,9 @@ final class JobInspector {
     private static final String UNALIGNED =
             "the job takes unaligned checkpoints; disable execution.checkpointing.unaligned.enabled";
 
+    private static final String ASSIGN_IN_SOURCE =
+            "pass the WatermarkStrategy to fromSource, or enable scan.per-segment-watermarks";
+
     /** Part of the name of SQL's operator that aggregates windows before the exchange. */
     private static final String LOCAL_WINDOW_AGGREGATE = "LocalWindowAggregate";
 
@@ -44,15 +50,17 @@ final class JobInspector {
      *
      * @param orderObstacle why no checkpoint flushes a subtask's events, or null if any does
      * @param moveObstacle why a successor must not go to another subtask than those of its predecessors, or null if it may
+     * @param assignsWatermarks whether an operator derives watermarks from the events of each subtask
      */
     private record JobProperties(
             @Nullable String orderObstacle,
             @Nullable String moveObstacle,
             boolean hasCheckpoints,
-            boolean buffersEvents) {
+            boolean buffersEvents,
+            boolean assignsWatermarks) {
 
-        static JobProperties withoutCheckpoints(String reason, boolean buffersEvents) {
-            return new JobProperties(reason, reason, false, buffersEvents);
+        static JobProperties withoutCheckpoints(String reason, boolean buffersEvents, boolean assignsWatermarks) {
+            return new JobProperties(reason, reason, false, buffersEvents, assignsWatermarks);
         }
     }
 
@@ -70,17 +78,30 @@ final class JobInspector {
      * Chooses the policy of a started enumerator, and logs how it limits the use of subtasks.
      *
      * @throws SuppressRestartsException if a parallel job needs key order, and has checkpoints that do not flush its
-     *     events. Reading with fewer subtasks instead would let a production job fall behind unnoticed.
+     *     events. Reading with fewer subtasks instead would let a production job fall behind unnoticed. Also if
+     *     such a job has no checkpoints and a watermark operator, which needs the events of every subtask.
      */
     static HandoverPolicy choosePolicy(SplitEnumeratorContext<?> context, SourceSettings settings) {
         boolean isBounded = settings.end() != null;
         boolean isParallel = context.currentParallelism() > 1;
-        JobProperties job = inspect(context, isBounded);
+        JobProperties job = inspect(context, settings);
+        if (job.assignsWatermarks()) {
+            LOG.warn(
+                    "Events can become late if a subtask reads several segments, and a subtask without segments holds back"
+                            + " event time, because the job assigns watermarks after the source; {}",
+                    ASSIGN_IN_SOURCE);
+        }
         if (settings.keyOrder() && job.orderObstacle() != null) {
             if (isParallel && job.hasCheckpoints()) {
                 throw new SuppressRestartsException(new IllegalStateException("with " + context.currentParallelism()
                         + " subtasks, a merge of segments could reorder the events of a routing key, because "
                         + job.orderObstacle() + OPT_OUT));
+            }
+            if (isParallel && job.assignsWatermarks()) {
+                throw new SuppressRestartsException(new IllegalStateException("one of " + context.currentParallelism()
+                        + " subtasks must read the segments that can merge, because " + job.orderObstacle()
+                        + ". The watermark operator after the source would then stop event time or make events late; "
+                        + ASSIGN_IN_SOURCE + OPT_OUT));
             }
             if (isParallel) {
                 LOG.warn(
@@ -100,22 +121,23 @@ final class JobInspector {
                 job.buffersEvents());
     }
 
-    private static JobProperties inspect(SplitEnumeratorContext<?> context, boolean isBounded) {
+    private static JobProperties inspect(SplitEnumeratorContext<?> context, SourceSettings settings) {
         try {
             OperatorCoordinator.Context job = coordinatorContext(context);
             CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
             return checkpoints == null
-                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false)
-                    : inspectStreamingJob(job, checkpoints, isBounded);
+                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false, false)
+                    : inspectStreamingJob(job, checkpoints, settings);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             return JobProperties.withoutCheckpoints(
                     "the job cannot be inspected (" + e + "); use a connector release that supports this Flink version",
-                    true);
+                    true,
+                    false);
         }
     }
 
     private static JobProperties inspectStreamingJob(
-            OperatorCoordinator.Context job, CheckpointCoordinator checkpoints, boolean isBounded)
+            OperatorCoordinator.Context job, CheckpointCoordinator checkpoints, SourceSettings settings)
             throws ReflectiveOperationException {
         ClassLoader loader = job.getUserCodeClassloader();
         Object plans = read(checkpoints, "checkpointPlanCalculator");
@@ -132,25 +154,34 @@ final class JobInspector {
         boolean buffersEvents = upstream.stream()
                 .flatMap(vertex -> operators(vertex, loader))
                 .anyMatch(operator -> String.valueOf(operator.getOperatorName()).contains(LOCAL_WINDOW_AGGREGATE));
+        boolean assignsWatermarks = upstream.stream().anyMatch(vertex -> assignsWatermarks(vertex, loader));
+        if (settings.keyOrder() && upstream.stream().anyMatch(vertex -> ignoresKeys(vertex, loader))) {
+            LOG.warn(
+                    "The job loses key order after the source, where it distributes events round-robin or at random; apply"
+                            + " keyBy on the routing key first, or give the next operator the source's parallelism{}",
+                    OPT_OUT);
+        }
         if (!checkpoints.isPeriodicCheckpointingConfigured()) {
             return JobProperties.withoutCheckpoints(
-                    "the job takes no checkpoints; enable checkpointing", buffersEvents);
+                    "the job takes no checkpoints; enable checkpointing", buffersEvents, assignsWatermarks);
         }
-        if (isBounded && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
+        if (settings.end() != null && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
             return JobProperties.withoutCheckpoints(
                     "the job's checkpoints end with its first task;"
                             + " enable execution.checkpointing.checkpoints-after-tasks-finish",
-                    buffersEvents);
+                    buffersEvents,
+                    assignsWatermarks);
         }
         boolean isUnaligned = (Boolean) read(checkpoints, "unalignedCheckpointsEnabled");
         String moveObstacle = null;
         if (isUnaligned) {
             moveObstacle = UNALIGNED;
         } else if (vertices.stream().anyMatch(vertex -> assignsWatermarks(vertex, loader))) {
-            moveObstacle = "the job assigns watermarks after a source, where a handover cannot hold them back;"
-                    + " pass the WatermarkStrategy to fromSource, or enable scan.per-segment-watermarks";
+            moveObstacle = "the job assigns watermarks after a source, where a handover cannot hold them back; "
+                    + ASSIGN_IN_SOURCE;
         }
-        return new JobProperties(findOrderObstacle(upstream, isUnaligned, loader), moveObstacle, true, buffersEvents);
+        return new JobProperties(
+                findOrderObstacle(upstream, isUnaligned, loader), moveObstacle, true, buffersEvents, assignsWatermarks);
     }
 
     /** Returns the tasks that an event passes before it meets the events of all other subtasks. */
@@ -180,6 +211,17 @@ final class JobInspector {
             }
         }
         return null;
+    }
+
+    /** Returns whether a task sends the events of one key to several subtasks, as Flink does if the parallelism changes. */
+    private static boolean ignoresKeys(JobVertex vertex, ClassLoader loader) {
+        return new StreamConfig(vertex.getConfiguration())
+                .getVertexNonChainedOutputs(loader).stream()
+                        .anyMatch(output -> output.getPartitioner() instanceof RescalePartitioner
+                                ? output.getConsumerParallelism() > vertex.getParallelism()
+                                : output.getConsumerParallelism() > 1
+                                        && (output.getPartitioner() instanceof RebalancePartitioner
+                                                || output.getPartitioner() instanceof ShufflePartitioner));
     }
 
     private static boolean isOrderedAsync(StreamConfig operator, ClassLoader loader)
