@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>until its initial assignment is complete,
  *   <li>for a finished segment, until the enumerator knows its successors,
  *   <li>for the enumerator's {@link WatermarkHold},
- *   <li>for a segment without new events, until its {@link IdleTimer} has expired and the server confirms that none are unread,
+ *   <li>for a segment without new events, until its {@link IdleTimer} has expired,
  *   <li>if the job {@linkplain HandoverPolicy#buffersEvents buffers events}, until a checkpoint has flushed the last ones.
  * </ul>
  *
@@ -34,19 +34,15 @@ final class WatermarkHolds {
     /** Segments without new events are found at this interval, so an idle timeout must be at least twice as long. */
     private static final long CHECK_MILLIS = 50;
 
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /** The state of an open segment at the last check. */
     private static final class Activity {
         private long offset = -1;
         private boolean isQuiet = true;
         private @Nullable IdleTimer timer;
-        private @Nullable CompletableFuture<Boolean> isFullyRead;
-        private long lookupNanos;
         private @Nullable CompletableFuture<Long> backlogEnd;
 
         boolean isIdle() {
-            return isFullyRead != null && isFullyRead.getNow(false);
+            return timer != null && timer.hasExpired();
         }
     }
 
@@ -183,22 +179,9 @@ final class WatermarkHolds {
         if (activity.timer == null || !activity.isQuiet) {
             activity.timer = new IdleTimer(outputs.idleTimeoutNanos(), nanoTime);
         }
-        CompletableFuture<Boolean> lookup = activity.isFullyRead;
-        if (!activity.isQuiet
-                || !activity.timer.poll(() -> unreadBytes.apply(segment.unread()))
-                || !outputs.watermarkOf(segment.name()).isIdle()) {
-            activity.isFullyRead = null;
-        } else if (lookup == null
-                || (lookup.isDone()
-                        && !activity.isIdle()
-                        && nanoTime.getAsLong() - activity.lookupNanos > RETRY_NANOS)) {
-            activity.lookupNanos = nanoTime.getAsLong();
-            activity.isFullyRead = unreadBytes
-                    .apply(segment.unread())
-                    .map(bytes -> bytes == 0)
-                    .onErrorReturnItem(false)
-                    .toCompletionStage()
-                    .toCompletableFuture();
+        if (activity.isQuiet) {
+            activity.timer.poll(
+                    outputs.watermarkOf(segment.name()).isIdle(), () -> unreadBytes.apply(segment.unread()));
         }
     }
 

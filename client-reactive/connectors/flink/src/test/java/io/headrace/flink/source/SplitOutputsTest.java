@@ -52,22 +52,26 @@ final class SplitOutputsTest {
             () -> {},
             checksDue::release);
 
+    private SplitOutputs<String> outputs = createOutputs(IDLE_SECONDS);
+
     @SuppressWarnings("unchecked")
-    private final SplitOutputs<String> outputs = new SplitOutputs<>(
-            TimestampsAndWatermarks.createProgressiveEventTimeLogic(
-                            WatermarkStrategy.<String>forMonotonousTimestamps()
-                                    .withIdleness(Duration.ofSeconds(IDLE_SECONDS)),
-                            new UnregisteredMetricsGroup(),
-                            recorder(ProcessingTimeService.class, new ArrayList<>()),
-                            0,
-                            SystemClock.getInstance(),
-                            SystemClock.getInstance(),
-                            UnregisteredMetricGroups.createUnregisteredTaskMetricGroup()
-                                    .getIOMetricGroup())
-                    .createMainOutput(
-                            recorder(DataOutput.class, emitted),
-                            recorder(TimestampsAndWatermarks.WatermarkUpdateListener.class, new ArrayList<>())),
-            split -> {});
+    private SplitOutputs<String> createOutputs(int idleSeconds) {
+        return new SplitOutputs<>(
+                TimestampsAndWatermarks.createProgressiveEventTimeLogic(
+                                WatermarkStrategy.<String>forMonotonousTimestamps()
+                                        .withIdleness(Duration.ofSeconds(idleSeconds)),
+                                new UnregisteredMetricsGroup(),
+                                recorder(ProcessingTimeService.class, new ArrayList<>()),
+                                0,
+                                SystemClock.getInstance(),
+                                SystemClock.getInstance(),
+                                UnregisteredMetricGroups.createUnregisteredTaskMetricGroup()
+                                        .getIOMetricGroup())
+                        .createMainOutput(
+                                recorder(DataOutput.class, emitted),
+                                recorder(TimestampsAndWatermarks.WatermarkUpdateListener.class, new ArrayList<>())),
+                split -> {});
+    }
 
     private static <T> T recorder(Class<T> type, List<Object> arguments) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
@@ -85,10 +89,14 @@ final class SplitOutputsTest {
 
     private void checkEachSecond(int seconds, long offset) throws InterruptedException {
         for (int i = 0; i < seconds; i++) {
-            assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
-            clock.advanceTime(Duration.ofSeconds(1));
-            holds.check(List.of(new SegmentState(SPLIT.withOffset(offset))), outputs);
+            check(Duration.ofSeconds(1), offset);
         }
+    }
+
+    private void check(Duration elapsed, long offset) throws InterruptedException {
+        assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
+        clock.advanceTime(elapsed);
+        holds.check(List.of(new SegmentState(SPLIT.withOffset(offset))), outputs);
     }
 
     private void expireIdleTimeout() {
@@ -146,6 +154,40 @@ final class SplitOutputsTest {
         assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
 
         checkEachSecond(1, 10);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, IDLE_SECONDS})
+    void restartsIdleTimeoutAfterOutageThatBeginsJustBeforeItExpires(int idleSeconds) throws InterruptedException {
+        outputs = createOutputs(idleSeconds);
+        response.onSuccess(0L);
+        open();
+        checkEachSecond(idleSeconds - 1, 0);
+        response = SingleSubject.create();
+        expireIdleTimeout();
+        checkEachSecond(3, 0);
+
+        response.onSuccess(0L);
+        checkEachSecond(idleSeconds - 1, 0);
+        check(Duration.ofMillis(900), 0);
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+
+        checkEachSecond(2, 0);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
+    @Test
+    void staysActiveUntilServerHasNoUnreadEvents() throws InterruptedException {
+        response.onSuccess(10L);
+        open();
+        expireIdleTimeout();
+        checkEachSecond(2 * IDLE_SECONDS, 0);
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+
+        response = SingleSubject.create();
+        response.onSuccess(0L);
+        checkEachSecond(1, 0);
         assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
