@@ -13,10 +13,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.apache.flink.api.common.RuntimeExecutionMode;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.configuration.ExecutionOptions;
 import org.apache.flink.configuration.RestartStrategyOptions;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.streaming.api.datastream.AsyncDataStream;
@@ -72,6 +74,7 @@ final class KeyOrderIT extends FlinkSourceTestBase {
         NO_CHECKPOINTS_WITH_WATERMARK_OPERATOR(events -> byKey(assignWatermarks(events))),
         WATERMARK_OPERATOR(events -> byKey(assignWatermarks(events))),
         REBALANCE(DataStream::rebalance),
+        BATCH(KeyOrderIT::byKey),
         UNALIGNED(KeyOrderIT::byKey),
         ASYNC(events -> byKey(ordered(events))),
         ASYNC_IN_NEXT_TASK(events -> byKey(ordered(events.map(event -> event).disableChaining()))),
@@ -92,7 +95,7 @@ final class KeyOrderIT extends FlinkSourceTestBase {
             if (name().startsWith("NO_CHECKPOINTS")) {
                 settings.removeConfig(CheckpointingOptions.CHECKPOINTING_INTERVAL);
             }
-            return settings;
+            return this == BATCH ? settings.set(ExecutionOptions.RUNTIME_MODE, RuntimeExecutionMode.BATCH) : settings;
         }
     }
 
@@ -208,7 +211,7 @@ final class KeyOrderIT extends FlinkSourceTestBase {
     }
 
     @ParameterizedTest
-    @CsvSource({"WATERMARK_OPERATOR, Events can become late", "REBALANCE, loses key order"})
+    @CsvSource({"WATERMARK_OPERATOR, Events can become late", "REBALANCE, loses key order", "BATCH, equal timestamps"})
     void warnsAboutOperatorThatUndoesGuarantee(Job job, String warning) throws Exception {
         StreamName stream = createWithEvents("a", 2);
         try (ConnectorLogCapture log = new ConnectorLogCapture()) {

@@ -42,6 +42,12 @@ final class JobInspector {
     private static final String ASSIGN_IN_SOURCE =
             "pass the WatermarkStrategy to fromSource, or enable scan.per-segment-watermarks";
 
+    private static final String ROUND_ROBIN = "where it distributes events round-robin or at random;"
+            + " apply keyBy on the routing key first, or give the next operator the source's parallelism";
+
+    private static final String BATCH_SORT = "if it uses keyBy or sorts, because batch mode does not keep the order of"
+            + " equal timestamps; run the bounded source in streaming mode";
+
     /** Part of the name of SQL's operator that aggregates windows before the exchange. */
     private static final String LOCAL_WINDOW_AGGREGATE = "LocalWindowAggregate";
 
@@ -51,16 +57,19 @@ final class JobInspector {
      * @param orderObstacle why no checkpoint flushes a subtask's events, or null if any does
      * @param moveObstacle why a successor must not go to another subtask than those of its predecessors, or null if it may
      * @param assignsWatermarks whether an operator derives watermarks from the events of each subtask
+     * @param reordering how Flink reorders a key's events after any source, with the remedy, or null if it does not
      */
     private record JobProperties(
             @Nullable String orderObstacle,
             @Nullable String moveObstacle,
             boolean hasCheckpoints,
             boolean buffersEvents,
-            boolean assignsWatermarks) {
+            boolean assignsWatermarks,
+            @Nullable String reordering) {
 
-        static JobProperties withoutCheckpoints(String reason, boolean buffersEvents, boolean assignsWatermarks) {
-            return new JobProperties(reason, reason, false, buffersEvents, assignsWatermarks);
+        static JobProperties withoutCheckpoints(
+                String reason, boolean buffersEvents, boolean assignsWatermarks, @Nullable String reordering) {
+            return new JobProperties(reason, reason, false, buffersEvents, assignsWatermarks, reordering);
         }
     }
 
@@ -90,6 +99,9 @@ final class JobInspector {
                     "Events can become late if a subtask reads several segments, and a subtask without segments holds back"
                             + " event time, because the job assigns watermarks after the source; {}",
                     ASSIGN_IN_SOURCE);
+        }
+        if (settings.keyOrder() && job.reordering() != null) {
+            LOG.warn("The job loses key order after the source, {}{}", job.reordering(), OPT_OUT);
         }
         if (settings.keyOrder() && job.orderObstacle() != null) {
             if (isParallel && job.hasCheckpoints()) {
@@ -126,13 +138,14 @@ final class JobInspector {
             OperatorCoordinator.Context job = coordinatorContext(context);
             CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
             return checkpoints == null
-                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false, false)
+                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false, false, BATCH_SORT)
                     : inspectStreamingJob(job, checkpoints, settings);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             return JobProperties.withoutCheckpoints(
                     "the job cannot be inspected (" + e + "); use a connector release that supports this Flink version",
                     true,
-                    false);
+                    false,
+                    null);
         }
     }
 
@@ -155,22 +168,18 @@ final class JobInspector {
                 .flatMap(vertex -> operators(vertex, loader))
                 .anyMatch(operator -> String.valueOf(operator.getOperatorName()).contains(LOCAL_WINDOW_AGGREGATE));
         boolean assignsWatermarks = upstream.stream().anyMatch(vertex -> assignsWatermarks(vertex, loader));
-        if (settings.keyOrder() && upstream.stream().anyMatch(vertex -> ignoresKeys(vertex, loader))) {
-            LOG.warn(
-                    "The job loses key order after the source, where it distributes events round-robin or at random; apply"
-                            + " keyBy on the routing key first, or give the next operator the source's parallelism{}",
-                    OPT_OUT);
-        }
+        String reordering = upstream.stream().anyMatch(vertex -> ignoresKeys(vertex, loader)) ? ROUND_ROBIN : null;
         if (!checkpoints.isPeriodicCheckpointingConfigured()) {
             return JobProperties.withoutCheckpoints(
-                    "the job takes no checkpoints; enable checkpointing", buffersEvents, assignsWatermarks);
+                    "the job takes no checkpoints; enable checkpointing", buffersEvents, assignsWatermarks, reordering);
         }
         if (settings.end() != null && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
             return JobProperties.withoutCheckpoints(
                     "the job's checkpoints end with its first task;"
                             + " enable execution.checkpointing.checkpoints-after-tasks-finish",
                     buffersEvents,
-                    assignsWatermarks);
+                    assignsWatermarks,
+                    reordering);
         }
         boolean isUnaligned = (Boolean) read(checkpoints, "unalignedCheckpointsEnabled");
         String moveObstacle = null;
@@ -181,7 +190,12 @@ final class JobInspector {
                     + ASSIGN_IN_SOURCE;
         }
         return new JobProperties(
-                findOrderObstacle(upstream, isUnaligned, loader), moveObstacle, true, buffersEvents, assignsWatermarks);
+                findOrderObstacle(upstream, isUnaligned, loader),
+                moveObstacle,
+                true,
+                buffersEvents,
+                assignsWatermarks,
+                reordering);
     }
 
     /** Returns the tasks that an event passes before it meets the events of all other subtasks. */
