@@ -60,7 +60,8 @@
     <test.prepare.skip>true</test.prepare.skip>
     <!-- Most test JVMs are too short-lived to benefit from C2, which would compete for CPU. -->
     <!-- Without its intrinsics, a tenth of the password hash iterations takes about as long as in production. -->
-    <test.compilers>-XX:TieredStopAtLevel=1 -Dheadrace.test.hashIterations=60000 ${test.pages}</test.compilers>
+    <!-- Vert.x encrypts each TLS key that it loads into memory, by default with 10,000 such iterations. -->
+    <test.compilers>-XX:TieredStopAtLevel=1 -Dheadrace.test.hashIterations=60000 -Dkeystore.pkcs12.keyPbeIterationCount=1 ${test.pages}</test.compilers>
     <!-- Set by .ci/run. -->
     <test.pages />
     <!-- Set by the "jdk24" profile. -->
@@ -809,6 +810,7 @@
             <runOrder>reversealphabetical</runOrder>
             <systemPropertyVariables>
               <headrace.tier>${test.tier}</headrace.tier>
+              <headrace.compilers>${test.compilers}</headrace.compilers>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
           </configuration>
@@ -905,6 +907,7 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <headrace.tier>${test.tier}</headrace.tier>
+            <headrace.compilers>${test.compilers}</headrace.compilers>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
           </systemPropertyVariables>

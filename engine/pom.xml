@@ -14,7 +14,7 @@
     <test.jvms.default>2</test.jvms.default>
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- Simulations are single-threaded, so a concurrent collector only adds work. -->
-    <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.compilers>
+    <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.pages}</test.compilers>
   </properties>
 
   <dependencies>

@@ -319,7 +319,6 @@
           <argLine>${test.compilers} ${test.access} -Djdk.net.hosts.file=${project.basedir}/src/test/resources/hosts -Dvertx.disableDnsResolver=true</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${distribution}</headrace.distribution>
-            <headrace.compilers>${test.compilers}</headrace.compilers>
           </systemPropertyVariables>
         </configuration>
         <executions>

@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Simulations are single-threaded, so a concurrent collector only adds work. -->
-    <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.compilers>
+    <test.compilers>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.pages}</test.compilers>
   </properties>
 
   <dependencies>

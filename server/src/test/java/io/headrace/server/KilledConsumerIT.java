@@ -25,6 +25,7 @@ import io.headrace.client.StreamSegment;
 import io.headrace.client.admin.ReaderGroupDescription;
 import io.headrace.testkit.process.RestartableServer;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.ChildJvm;
 import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -57,8 +58,8 @@ final class KilledConsumerIT {
 
     private static final int KILLS = Integer.getInteger("headrace.kills", TestTier.size(4, 100));
     private static final int KEYS = 50;
-    private static final Map<String, String> SERVER_ENVIRONMENT = Map.of(
-            ServerProcess.JAVA_OPTIONS_VARIABLE, "-Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true");
+    private static final Map<String, String> SERVER_ENVIRONMENT =
+            Map.of(ServerProcess.JAVA_OPTIONS_VARIABLE, "-Xmx512m -Djava.net.preferIPv4Stack=true " + ChildJvm.OPTIONS);
 
     private record Consumer(String name, ServerProcess process) {}
 
@@ -151,15 +152,13 @@ final class KilledConsumerIT {
     }
 
     private Consumer start(URI controller, String name) {
-        ProcessBuilder command = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        ProcessBuilder command = new ProcessBuilder(ChildJvm.command(
                 "-Xmx256m",
-                "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Djava.net.preferIPv4Stack=true",
                 ConsumerProcess.class.getName(),
                 controller.toString(),
-                name);
+                name));
         command.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         processes.add(ServerProcess.start(command, directory, name));
         return new Consumer(name, processes.get(processes.size() - 1));

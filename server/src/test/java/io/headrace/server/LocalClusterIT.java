@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.net.TestPorts;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.ChildJvm;
 import io.vertx.core.json.JsonObject;
 import java.io.File;
 import java.net.URI;
@@ -119,14 +120,12 @@ final class LocalClusterIT {
         }
         Path output = temporary.resolve("example.out");
         Path errors = temporary.resolve("example.err");
-        Process example = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
+        Process example = new ProcessBuilder(ChildJvm.command(
                         "-cp",
                         classPath,
                         "../verticles/examples/OrdersOnEventBus.java",
                         stream,
-                        "127.0.0.1:" + hazelcastPort)
+                        "127.0.0.1:" + hazelcastPort))
                 .redirectOutput(output.toFile())
                 .redirectError(errors.toFile())
                 .start();

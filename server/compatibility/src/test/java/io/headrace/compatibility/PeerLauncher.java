@@ -2,6 +2,7 @@
 package io.headrace.compatibility;
 
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,16 +49,14 @@ final class PeerLauncher {
 
     /** Starts a program that inherits this process's standard error. */
     static Process start(String program, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx512m",
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
                 "-XX:SharedArchiveFile=" + LIBRARIES.resolve("headrace-server.jsa"),
                 "-Xlog:cds=off",
                 "-cp",
                 CLASS_PATH,
-                program));
+                program);
         command.addAll(arguments);
         try {
             return new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();

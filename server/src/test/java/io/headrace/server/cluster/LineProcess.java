@@ -4,9 +4,9 @@ package io.headrace.server.cluster;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
 import io.headrace.testkit.process.ProcessTree;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -27,17 +27,15 @@ public final class LineProcess implements AutoCloseable {
     }
 
     private static List<String> javaCommand(String classPath, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx768m",
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
                 "-Djava.net.preferIPv4Stack=true",
                 "-Dlogback.configurationFile="
                         + Path.of(System.getProperty("logback.configurationFile", "../.mvn/logback-test.xml"))
                                 .toAbsolutePath(),
                 "-cp",
-                classPath));
+                classPath);
         command.addAll(List.of(arguments));
         return command;
     }

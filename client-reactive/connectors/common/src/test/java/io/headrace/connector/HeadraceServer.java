@@ -8,6 +8,7 @@ import io.headrace.testkit.oidc.OpenIdProvider;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.RestartableServer;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -27,9 +28,7 @@ public final class HeadraceServer implements AutoCloseable {
     /** The OpenID role that has full access to a server from {@link #startSecured}. */
     public static final String ROLE = "job";
 
-    /** The process is too short-lived to benefit from C2. */
-    private static final String JAVA_OPTIONS =
-            "-Xms64m -Xmx512m -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true";
+    private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m -Djava.net.preferIPv4Stack=true " + ChildJvm.OPTIONS;
 
     private final RestartableServer server;
     private final List<String> options;

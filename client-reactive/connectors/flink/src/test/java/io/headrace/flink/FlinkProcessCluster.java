@@ -4,6 +4,7 @@ package io.headrace.flink;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
 import io.headrace.testkit.net.TestPorts;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -210,19 +211,17 @@ public final class FlinkProcessCluster implements AutoCloseable {
     }
 
     private Process launch(String name, String jars, Class<?> program, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx512m",
                 // Small enough to expose a class loader leak within a few jobs.
                 "-XX:MaxMetaspaceSize=192m",
-                "-XX:TieredStopAtLevel=1",
                 "-Djava.net.preferIPv4Stack=true",
                 "-Dlogback.configurationFile=" + directory.resolve("conf/logback.xml"),
                 "--add-opens=java.base/java.util=ALL-UNNAMED",
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "-cp",
                 jars,
-                program.getName()));
+                program.getName());
         command.addAll(List.of(arguments));
         try {
             Process process = new ProcessBuilder(command)

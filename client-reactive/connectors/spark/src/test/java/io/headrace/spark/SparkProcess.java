@@ -1,11 +1,11 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.spark;
 
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -41,12 +41,10 @@ final class SparkProcess {
      */
     static Process start(Path directory, List<String> settings, String program, String... arguments)
             throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx1g",
-                "-XX:TieredStopAtLevel=1",
                 "-Djava.net.preferIPv4Stack=true",
-                "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile", "")));
+                "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile", ""));
         settings.forEach(setting -> command.add("-D" + setting));
         command.addAll(List.of("-cp", classPath(), program));
         command.addAll(List.of(arguments));

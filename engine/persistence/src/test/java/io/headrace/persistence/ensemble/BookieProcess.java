@@ -1,6 +1,7 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.persistence.ensemble;
 
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
@@ -18,11 +19,9 @@ public final class BookieProcess implements AutoCloseable {
 
     /** Launches a bookie on a free loopback port without waiting for it to become ready. */
     public static BookieProcess launch(Path directory, String zooKeeper) throws IOException {
-        List<String> command = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx256m",
                 "-XX:MaxDirectMemorySize=512m",
-                "-XX:TieredStopAtLevel=1",
                 "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile"),
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -4,6 +4,7 @@ package io.headrace.testkit.process;
 import static io.headrace.testkit.runner.HangLimit.HANG_NANOS;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -27,9 +28,6 @@ public final class ServerProcess implements AutoCloseable {
     public static final String JAVA_OPTIONS_VARIABLE = "HEADRACE_JAVA_OPTS";
 
     private static final String JAVA_OPTIONS = "-Xms64m -Xmx512m";
-
-    /** The JIT compiler options of the test JVM. */
-    private static final String JIT_OPTIONS = System.getProperty("headrace.compilers", "");
 
     private static final long POLL_MILLIS = 20;
     private static final long THREAD_DUMP_SECONDS = 2;
@@ -69,7 +67,7 @@ public final class ServerProcess implements AutoCloseable {
     static ProcessBuilder command(String javaOptions, List<String> arguments) {
         ProcessBuilder command = command(arguments);
         command.environment()
-                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + JIT_OPTIONS + " -Djava.net.preferIPv4Stack=true");
+                .put(JAVA_OPTIONS_VARIABLE, javaOptions + " " + ChildJvm.OPTIONS + " -Djava.net.preferIPv4Stack=true");
         return command;
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.headrace.testkit.runner.ChildJvm;
 import io.headrace.tiering.ChunkStorage;
 import io.headrace.tiering.ChunkStorages;
 import io.headrace.tiering.SeededBytes;
@@ -57,16 +58,14 @@ final class KerberosTest {
             site().writeXml(out);
         }
         Path log = directory.resolve("hdfs.log");
-        hdfs = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        hdfs = new ProcessBuilder(ChildJvm.command(
                         "-Xmx512m",
-                        "-XX:TieredStopAtLevel=1",
                         "-D" + KRB5_CONF + "=" + System.getProperty(KRB5_CONF),
                         "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile"),
                         "-cp",
                         System.getProperty("java.class.path"),
                         SecureHdfs.class.getName(),
-                        directory.toString())
+                        directory.toString()))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

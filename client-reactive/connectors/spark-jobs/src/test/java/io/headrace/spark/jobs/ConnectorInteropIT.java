@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
 import io.headrace.testkit.process.ProcessTree;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -212,16 +213,14 @@ final class ConnectorInteropIT {
 
     /** Runs a program that writes the {@code events} file to the first stream and reads the other streams. */
     private void exchange(String classPath, String program, String... streams) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = ChildJvm.command(
                 "-Xmx1g",
-                "-XX:TieredStopAtLevel=1",
                 // The Pravega client sizes its thread pools by CPU count and starves with only two.
                 "-XX:ActiveProcessorCount=8",
                 "-Djava.net.preferIPv4Stack=true",
                 "-Dlogback.configurationFile=" + System.getProperty("logback.configurationFile"),
                 "--add-opens=java.base/java.util=ALL-UNNAMED",
-                "--add-opens=java.base/java.lang=ALL-UNNAMED"));
+                "--add-opens=java.base/java.lang=ALL-UNNAMED");
         command.addAll(List.of("-cp", classPath, program, server.controller(), "shop", "events"));
         command.addAll(List.of(streams));
         run(command);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.connector.HeadraceServer;
 import io.headrace.testkit.process.ProcessTree;
+import io.headrace.testkit.runner.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,6 +123,7 @@ final class SparkGuideIT {
                 .redirectOutput(output.toFile())
                 .redirectError(errors.toFile());
         builder.environment().put("SPARK_HOME", directory.resolve("spark").toString());
+        builder.environment().put("JDK_JAVA_OPTIONS", ChildJvm.OPTIONS);
         builder.environment().put("SPARK_LOCAL_IP", "127.0.0.1");
         builder.environment().put("HEADRACE_CONTROLLER", server.controller().substring("tcp://".length()));
         Process process = builder.start();
