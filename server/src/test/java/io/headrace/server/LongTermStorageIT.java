@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.TestTier;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class LongTermStorageIT {
     private static final int WRITERS = 3;
     private static final String LAG_MIB = "64";
-    private static final int KILLS = 4;
+    private static final int KILLS = TestTier.size(2, 4);
     private static final int MORE_EVENTS = 40;
 
     /** Small enough for chunks to roll over and be merged several times per second. */
@@ -85,6 +86,7 @@ final class LongTermStorageIT {
 
     /** Kills the server during flushes, chunk rollovers, merges and deletions, and segment deletions. */
     @Test
+    @Tag("scaled")
     void losesNoDataWhenKilledDuringTiering() throws Exception {
         Random random = new Random();
         List<ReconnectingWriter> deleted = new ArrayList<>();

@@ -151,7 +151,7 @@ final class StandaloneIT {
         Path data = temporary.resolve("data");
         Random random = new Random();
         boolean ready = false;
-        for (int millis = random.nextInt(800); !ready; millis += 800) {
+        for (int millis = random.nextInt(800); !ready; millis += Math.max(800, millis / 2)) {
             try (ServerProcess server = ServerProcess.standalone(temporary, data)) {
                 TimeUnit.MILLISECONDS.sleep(millis);
                 ready = !server.output().isEmpty();

@@ -35,7 +35,7 @@ class LoadTest {
     @Case({"ORD-01", "WR-12", "HVY-01"})
     void preservesKeyOrderAtHighVolume(Client client) throws Exception {
         int keys = 1_000;
-        int events = TestTier.size(15_000, 1_000_000);
+        int events = TestTier.size(5_000, 1_000_000);
         client.createStream("a", 8);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -106,7 +106,7 @@ class LoadTest {
     @Case({"WR-02", "RGP-11", "HVY-03"})
     void deliversEachEventOnceWithConcurrentClients(Client client) throws Exception {
         int keys = 40;
-        int events = TestTier.size(10_000, 100_000);
+        int events = TestTier.size(4_000, 100_000);
         client.createStream("a", 4);
         client.createGroup("g", "a");
         KeyOrderVerifier order = new KeyOrderVerifier(keys);
@@ -159,11 +159,11 @@ class LoadTest {
                 writer.flush();
             });
             for (int kill = 0; kill < TestTier.size(2, 5); kill++) {
-                writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(4_000, 20_000), writing);
+                writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(1_000, 20_000), writing);
                 server.kill();
                 server.restart();
             }
-            writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(4_000, 20_000), writing);
+            writer.awaitAcknowledged(writer.acknowledged() + TestTier.size(1_000, 20_000), writing);
             stop.set(true);
             writing.get(HANG_SECONDS, TimeUnit.SECONDS);
             client.createGroup("g", "a");
@@ -174,6 +174,7 @@ class LoadTest {
         }
     }
 
+    @Tag("scaled")
     @Case(value = "TXN-26", durable = true)
     void preservesTransactionsAcrossCrashes(Server server) throws Exception {
         try (Client client = new Client(server)) {
@@ -190,11 +191,11 @@ class LoadTest {
                 }));
             }
             for (int kill = 0; kill < 2; kill++) {
-                awaitSize(committed, committed.size() + 100);
+                awaitSize(committed, committed.size() + TestTier.size(30, 100));
                 server.kill();
                 server.restart();
             }
-            awaitSize(committed, committed.size() + 100);
+            awaitSize(committed, committed.size() + TestTier.size(30, 100));
             stop.set(true);
             for (Future<?> task : writing) {
                 task.get(HANG_SECONDS, TimeUnit.SECONDS);

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An end-to-end test of a small cluster on real ZooKeeper, BookKeeper and HDFS. */
-@Tag("long")
+@Tag("soak")
+@Tag("scaled")
 final class HdfsClusterTest {
     @TempDir
     Path directory;

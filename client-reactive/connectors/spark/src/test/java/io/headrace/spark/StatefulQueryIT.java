@@ -72,7 +72,7 @@ final class StatefulQueryIT extends SparkTest {
                 .load();
         history.writeAndScale();
         List<String> results = runAvailable(source, checkpoint);
-        for (int second = 0; second < TestTier.size(4, 8); second++) {
+        for (int second = 0; second < TestTier.size(2, 8); second++) {
             history.writeAndScale();
             history.writeAndScale();
             SecondBoundary.awaitNextSecond();

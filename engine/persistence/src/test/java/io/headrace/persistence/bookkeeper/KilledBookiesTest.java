@@ -8,6 +8,7 @@ import io.headrace.engine.log.PartitionLog;
 import io.headrace.persistence.ensemble.BookieProcess;
 import io.headrace.persistence.ensemble.TestZooKeeper;
 import io.headrace.testkit.disk.SmallDisk;
+import io.headrace.testkit.runner.TestTier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -29,8 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
  * iterations with, for example, {@code -Dbookies.kills=100}.
  */
 @Tag("long")
+@Tag("scaled")
 final class KilledBookiesTest {
-    private static final int KILLS = Integer.getInteger("bookies.kills", 2);
+    private static final int KILLS = Integer.getInteger("bookies.kills", TestTier.size(1, 5));
     private static final List<String> BOOKIES = List.of("first", "second", "third");
     private static final int LOGS = 4;
     private static final int IN_FLIGHT = 16;

@@ -110,6 +110,8 @@ class MutantsTest {
     }
 
     @Test
+    @Tag("soak")
+    @Tag("scaled")
     void detectsPrematureLogTruncation() {
         assertJournalMutantDetected(onViolation -> new JournalMachine(onViolation) {
             @Override

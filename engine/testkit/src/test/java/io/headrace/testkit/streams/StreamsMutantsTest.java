@@ -217,6 +217,8 @@ class StreamsMutantsTest {
     }
 
     @Test
+    @Tag("soak")
+    @Tag("scaled")
     void detectsMissingRetries() {
         assertDetected(() -> new Mutation() {
             private final Set<SegmentCommand> sent = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -243,6 +245,8 @@ class StreamsMutantsTest {
     }
 
     @Test
+    @Tag("soak")
+    @Tag("scaled")
     void detectsExecutionOfOutdatedStreamCalls() {
         assertDetected(() -> new Mutation() {
             @Override

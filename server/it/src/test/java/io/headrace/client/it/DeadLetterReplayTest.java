@@ -129,7 +129,7 @@ final class DeadLetterReplayTest extends GroupTestBase {
         StreamName orders = records("orders", 4);
         StreamName failed = records("failed", 1);
         ReaderGroup group = createCheckpointingGroup("g", orders);
-        writeLetters(failed, orders, 1_300);
+        writeLetters(failed, orders, 1_050);
         Single<?> replay = client.deadLetters(failed).replay(ReplayOptions.defaults());
 
         assertThatThrownBy(replay::blockingGet)
@@ -141,10 +141,10 @@ final class DeadLetterReplayTest extends GroupTestBase {
         TestSubscriber<String> second = read(group, "b", options);
         replay.ignoreElement().blockingAwait();
 
-        awaitTotal(1_300, first, second);
+        awaitTotal(1_050, first, second);
         assertThat(Flowable.concat(Flowable.fromIterable(first.values()), Flowable.fromIterable(second.values()))
                         .blockingIterable())
-                .hasSize(1_300)
+                .hasSize(1_050)
                 .doesNotHaveDuplicates();
     }
 }

@@ -28,6 +28,7 @@ import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.TestTier;
 import io.headrace.verticles.it.ExampleConsumers.Kind;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -64,9 +65,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Subjects every kind of consumer to the same routine events on a secured cluster, with default options and only
  * {@code READ} on its group and stream. After each event, its table must hold the last price of every product, and
- * the stream must be unchanged. Each event occurs a second time while one product keeps failing.
+ * the stream must be unchanged. Each event occurs while one product keeps failing, and in the soak tier also
+ * without that.
  */
 @Tag("long")
+@Tag("scaled")
 final class ConsumerConformanceIT {
     private static final StreamName PRICES = StreamName.of("shop/prices");
     private static final int SEGMENTS = 2;
@@ -150,7 +153,7 @@ final class ConsumerConformanceIT {
         });
         scenarios.put("a reset that keeps the position", () -> reset(Set.of(PRICES)));
         List<DynamicNode> tests = new ArrayList<>(List.of(scenario("the start", false, false, this::checkConcurrency)));
-        for (boolean isFailing : List.of(false, true)) {
+        for (boolean isFailing : TestTier.current() == TestTier.SOAK ? List.of(false, true) : List.of(true)) {
             scenarios.forEach((name, event) -> tests.add(scenario(name, isFailing, false, event)));
         }
         for (boolean isFailing : List.of(true, false)) {

@@ -30,6 +30,7 @@ import io.headrace.testkit.process.ClusterSpec;
 import io.headrace.testkit.process.ProcessCluster;
 import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
+import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.observers.TestObserver;
@@ -56,10 +57,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the application of the guide to combined streams on a cluster. Its page must equal a replay of all orders. */
 @Tag("long")
+@Tag("scaled")
 final class OrderApplicationIT {
     private static final String GUIDE = "combined-streams.md";
     private static final String SCOPE = "orders";
-    private static final int ORDERS_PER_ROUND = 20;
+    private static final int ORDERS_PER_ROUND = TestTier.size(8, 20);
 
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 

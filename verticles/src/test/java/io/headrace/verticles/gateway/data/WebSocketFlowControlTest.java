@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.headrace.bridge.protocol.PeerMessage;
+import io.headrace.client.ClientOptions;
 import io.headrace.client.HeadraceClient;
 import io.headrace.security.AccessService;
 import io.headrace.verticles.gateway.ApiRouter;
@@ -28,6 +29,7 @@ import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -102,6 +104,10 @@ final class WebSocketFlowControlTest {
     }
 
     private RunningGateway listen(DataOptions data) throws Exception {
+        return listen(data, client);
+    }
+
+    private RunningGateway listen(DataOptions data, HeadraceClient client) throws Exception {
         Promise<RunningGateway> listening = Promise.promise();
         context.runOnContext(nothing -> {
             Router router = Router.router(vertx);
@@ -311,19 +317,24 @@ final class WebSocketFlowControlTest {
     /** The limit applies even if the subscriptions have already been cancelled. */
     @Test
     void pausesReadsWithTooManyPendingCalls() throws Exception {
-        var socket = sender.connect(gateway.port(), "127.0.0.1", "/v1/socket").await(HANG_SECONDS, TimeUnit.SECONDS);
-        Semaphore ended = new Semaphore(0);
-        socket.textMessageHandler(response -> ended.release());
-        String subscribe = PeerMessage.response("subscribe", "s")
-                .put("stream", "a/b")
-                .put("permits", 1)
-                .encode();
-        String unsubscribe = PeerMessage.response("unsubscribe", "s").encode();
-        for (int i = 0; i < 200; i++) {
-            var unused = socket.writeTextMessage(subscribe);
-            unused = socket.writeTextMessage(unsubscribe);
+        // The first responses arrive at the deadline.
+        try (HeadraceClient impatient = HeadraceClient.connect(
+                ClientOptions.of(URI.create("tcp://127.0.0.1:1")).withDeadline(Duration.ofSeconds(15)))) {
+            var socket = sender.connect(listen(OPTIONS, impatient).port(), "127.0.0.1", "/v1/socket")
+                    .await(HANG_SECONDS, TimeUnit.SECONDS);
+            Semaphore ended = new Semaphore(0);
+            socket.textMessageHandler(response -> ended.release());
+            String subscribe = PeerMessage.response("subscribe", "s")
+                    .put("stream", "a/b")
+                    .put("permits", 1)
+                    .encode();
+            String unsubscribe = PeerMessage.response("unsubscribe", "s").encode();
+            for (int i = 0; i < 200; i++) {
+                var unused = socket.writeTextMessage(subscribe);
+                unused = socket.writeTextMessage(unsubscribe);
+            }
+            assertThat(countUntilIdle(ended)).isLessThanOrEqualTo(64);
         }
-        assertThat(countUntilIdle(ended)).isLessThanOrEqualTo(64);
     }
 
     /** Each ping queues a pong that the peer does not read. */

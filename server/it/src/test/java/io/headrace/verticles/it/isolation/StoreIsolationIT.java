@@ -168,6 +168,7 @@ final class StoreIsolationIT {
     /** Runs first, because the server releases the connections of other tests asynchronously. */
     @Test
     @Order(1)
+    @Tag("soak")
     void acceptsHundredThousandWritersAndReadersOfOneAccount() throws Exception {
         int each = 1_000;
         List<StoreClient> clients = new ArrayList<>();
