@@ -12,6 +12,10 @@
   <name>Headrace Server: Integration Tests</name>
   <description>Tests the reactive client, HTTP, WebSocket, the event bus bridge and the console against a server.</description>
 
+  <properties>
+    <it.jvms>1</it.jvms>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.headrace</groupId>
@@ -63,12 +67,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Several browsers at a time would starve the servers under test. -->
-          <forkCount>1</forkCount>
+          <forkCount>${it.jvms}</forkCount>
           <argLine>${test.compilers} ${test.access}</argLine>
           <systemPropertyVariables>
             <headrace.distribution>${maven.multiModuleProjectDirectory}/server/target/headrace</headrace.distribution>
-            <headrace.compilers>${test.compilers}</headrace.compilers>
           </systemPropertyVariables>
         </configuration>
         <executions>
@@ -82,4 +84,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <!-- With one, these ITs would outlast all other modules. With more, the browsers would starve the servers under test. -->
+        <it.jvms>2</it.jvms>
+      </properties>
+    </profile>
+  </profiles>
 </project>
