@@ -108,6 +108,8 @@
                     <exclude>com.google.protobuf:protobuf-java-util</exclude>
                     <exclude>com.google.guava:*</exclude>
                     <exclude>com.google.code.gson:*</exclude>
+                    <!-- Only Vert.x's multi-release classes use Jackson 3. -->
+                    <exclude>tools.jackson.core:*</exclude>
                     <!-- Native libraries: Spark ships its own and the client does not need them. -->
                     <exclude>io.netty:netty-tcnative*</exclude>
                     <exclude>io.netty:netty-transport-native-epoll</exclude>
