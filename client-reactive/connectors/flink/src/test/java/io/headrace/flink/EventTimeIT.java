@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests source watermarks. */
 final class EventTimeIT extends FlinkSourceTestBase {
@@ -64,14 +65,27 @@ final class EventTimeIT extends FlinkSourceTestBase {
         });
     }
 
-    @Test
-    void marksEmptySegmentIdle() throws Exception {
+    private static final class DroppingSchema extends SimpleStringSchema {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public String deserialize(byte[] event) {
+            return event.length == 1 ? null : super.deserialize(event);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void marksSegmentWithoutRecordsIdle(boolean hasDroppedEvents) throws Exception {
         StreamName busy = createStream("busy", 1);
         StreamName empty = createStream("empty", 1);
         StreamExecutionEnvironment env = environment("");
         env.setParallelism(1);
         env.fromSource(
-                        source(busy).streams(busy.toString(), empty.toString()).build(),
+                        source(busy)
+                                .streams(busy.toString(), empty.toString())
+                                .deserializer(new DroppingSchema())
+                                .build(),
                         watermarkStrategy().withIdleness(Duration.ofMillis(200)),
                         "source")
                 .process(new WatermarkProbe())
@@ -80,6 +94,9 @@ final class EventTimeIT extends FlinkSourceTestBase {
         start(env);
         eventually(() -> {
             write(busy, 1);
+            if (hasDroppedEvents) {
+                write(empty, "-");
+            }
             return JobOutputCollector.records(scope).stream().anyMatch(time -> Long.parseLong(time) > 0);
         });
     }

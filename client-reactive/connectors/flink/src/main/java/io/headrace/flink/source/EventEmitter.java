@@ -38,7 +38,7 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
     private final Counter bytes;
     private final Counter errors;
     private final RecordBuffer<T> records = new RecordBuffer<>();
-    private long eventCount;
+    private long recordCount;
 
     EventEmitter(EventDeserializer<T> deserializer, SourceReaderMetricGroup metrics) {
         this.deserializer = deserializer;
@@ -46,9 +46,9 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
         this.errors = metrics.getNumRecordsInErrorsCounter();
     }
 
-    /** Returns the number of emitted events. */
-    long eventCount() {
-        return eventCount;
+    /** Returns the number of emitted records. */
+    long recordCount() {
+        return recordCount;
     }
 
     @Override
@@ -69,7 +69,8 @@ final class EventEmitter<T> implements RecordEmitter<Event<byte[]>, T, SegmentSt
                 output.collect(record, timestamp.toEpochMilli());
             }
         }
-        eventCount++;
+        recordCount += records.all.size();
+        state.countRecords(records.all.size());
         state.advancePast(event);
     }
 }

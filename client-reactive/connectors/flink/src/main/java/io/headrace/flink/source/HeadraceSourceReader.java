@@ -74,7 +74,7 @@ public final class HeadraceSourceReader<T>
         this.holds = new WatermarkHolds(
                 unreadBytes(client),
                 System::nanoTime,
-                emitter::eventCount,
+                emitter::recordCount,
                 () -> context.sendSourceEventToCoordinator(new FlushRequest()),
                 splitFetcherManager.getQueue()::notifyAvailable);
         this.watermarks = settings.watermarksFromWriters()

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Decides when a segment without new events is idle. Flink's own timer also runs during an outage, so a segment would become idle
+ * Decides when a segment without new records is idle. Flink's own timer also runs during an outage, so a segment would become idle
  * before its backlog has been read, or before its writers have resent their events.
  *
  * <p>The timeout is divided into steps, each of which ends with a request for the segment's unread bytes. A request that fails or is

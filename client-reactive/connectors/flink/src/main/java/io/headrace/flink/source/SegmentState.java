@@ -19,6 +19,7 @@ final class SegmentState {
     private final long segment;
     private long offset;
     private long skippedTo;
+    private long recordCount;
     private OptionalLong history;
 
     SegmentState(SegmentSplit split) {
@@ -53,6 +54,15 @@ final class SegmentState {
 
     long offset() {
         return offset;
+    }
+
+    /** Returns the number of records that this subtask has emitted. An event can have none, or several. */
+    long recordCount() {
+        return recordCount;
+    }
+
+    void countRecords(int emitted) {
+        recordCount += emitted;
     }
 
     /** Advances the position past a processed event. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>until its initial assignment is complete,
  *   <li>for a finished segment, until the enumerator knows its successors,
  *   <li>for the enumerator's {@link WatermarkHold},
- *   <li>for a segment without new events, until its {@link IdleTimer} has expired,
+ *   <li>for a segment without new records, until its {@link IdleTimer} has expired,
  *   <li>if the job {@linkplain HandoverPolicy#buffersEvents buffers events}, until a checkpoint has flushed the last ones.
  * </ul>
  *
@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class WatermarkHolds {
 
-    /** Segments without new events are found at this interval, so an idle timeout must be at least twice as long. */
+    /** Segments without new records are found at this interval, so an idle timeout must be at least twice as long. */
     private static final long CHECK_MILLIS = 50;
 
     /** The state of an open segment at the last check. */
     private static final class Activity {
-        private long offset = -1;
+        private long recordCount = -1;
         private boolean isQuiet = true;
         private @Nullable IdleTimer timer;
         private @Nullable CompletableFuture<Long> backlogEnd;
@@ -50,7 +50,7 @@ final class WatermarkHolds {
 
     private final Function<SegmentSplit, Single<Long>> unreadBytes;
     private final LongSupplier nanoTime;
-    private final LongSupplier emittedEvents;
+    private final LongSupplier emittedRecords;
     private final Runnable requestFlush;
     private final Runnable wakeUp;
     private final Map<String, Activity> activities = new HashMap<>();
@@ -59,7 +59,7 @@ final class WatermarkHolds {
     private boolean isStarting = true;
     private boolean isEnding;
     private boolean buffersEvents;
-    private long flushedEvents;
+    private long flushedRecords;
     private boolean isFlushRequested;
     private volatile boolean isCheckDue = true;
 
@@ -68,19 +68,19 @@ final class WatermarkHolds {
      *
      * @param unreadBytes asks the server for the number of bytes after a position
      * @param nanoTime a monotonic clock
-     * @param emittedEvents returns the number of events that the subtask has emitted
+     * @param emittedRecords returns the number of records that the subtask has emitted
      * @param requestFlush sends a {@link FlushRequest}
      * @param wakeUp called on any thread when a {@link #check} is due
      */
     WatermarkHolds(
             Function<SegmentSplit, Single<Long>> unreadBytes,
             LongSupplier nanoTime,
-            LongSupplier emittedEvents,
+            LongSupplier emittedRecords,
             Runnable requestFlush,
             Runnable wakeUp) {
         this.unreadBytes = unreadBytes;
         this.nanoTime = nanoTime;
-        this.emittedEvents = emittedEvents;
+        this.emittedRecords = emittedRecords;
         this.requestFlush = requestFlush;
         this.wakeUp = wakeUp;
     }
@@ -92,7 +92,7 @@ final class WatermarkHolds {
 
     /** Records a checkpoint barrier, before which operators emit their buffered events. */
     void onBarrier() {
-        flushedEvents = emittedEvents.getAsLong();
+        flushedRecords = emittedRecords.getAsLong();
         isFlushRequested = false;
     }
 
@@ -119,7 +119,7 @@ final class WatermarkHolds {
         Activity activity = activities.get(segment.name());
         return new SegmentWatermark(
                 Math.max(outputs.watermarkOf(segment.name()).millis(), outputs.subtaskWatermark()),
-                activity != null && activity.offset == segment.offset() && activity.isIdle());
+                activity != null && activity.recordCount == segment.recordCount() && activity.isIdle());
     }
 
     /** Returns whether an open segment has been read as far as it had been written at the first call. */
@@ -158,7 +158,7 @@ final class WatermarkHolds {
         return positions;
     }
 
-    /** Looks for segments without new events and updates the output, if that is due. */
+    /** Looks for segments without new records and updates the output, if that is due. */
     void check(Collection<SegmentState> open, SplitOutputs<?> outputs) {
         if (!isCheckDue) {
             return;
@@ -174,8 +174,8 @@ final class WatermarkHolds {
     }
 
     private void check(SegmentState segment, Activity activity, SplitOutputs<?> outputs) {
-        activity.isQuiet = activity.offset < 0 || activity.offset == segment.offset();
-        activity.offset = segment.offset();
+        activity.isQuiet = activity.recordCount < 0 || activity.recordCount == segment.recordCount();
+        activity.recordCount = segment.recordCount();
         if (activity.timer == null || !activity.isQuiet) {
             activity.timer = new IdleTimer(outputs.idleTimeoutNanos(), nanoTime);
         }
@@ -206,7 +206,7 @@ final class WatermarkHolds {
             }
         }
         OptionalLong limit = limits.build().min();
-        if (limit.isEmpty() && !hasActiveSegment && buffersEvents && flushedEvents != emittedEvents.getAsLong()) {
+        if (limit.isEmpty() && !hasActiveSegment && buffersEvents && flushedRecords != emittedRecords.getAsLong()) {
             limit = OptionalLong.of(Long.MIN_VALUE);
             if (!isFlushRequested) {
                 isFlushRequested = true;

@@ -87,16 +87,23 @@ final class SplitOutputsTest {
         checkEachSecond(1, 0);
     }
 
-    private void checkEachSecond(int seconds, long offset) throws InterruptedException {
+    private void checkEachSecond(int seconds, int offset) throws InterruptedException {
         for (int i = 0; i < seconds; i++) {
             check(Duration.ofSeconds(1), offset);
         }
     }
 
-    private void check(Duration elapsed, long offset) throws InterruptedException {
+    /** Checks a segment that has emitted a record for each byte. */
+    private void check(Duration elapsed, int offset) throws InterruptedException {
+        check(elapsed, offset, offset);
+    }
+
+    private void check(Duration elapsed, int offset, int records) throws InterruptedException {
         assertThat(checksDue.tryAcquire(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         clock.advanceTime(elapsed);
-        holds.check(List.of(new SegmentState(SPLIT.withOffset(offset))), outputs);
+        SegmentState segment = new SegmentState(SPLIT.withOffset(offset));
+        segment.countRecords(records);
+        holds.check(List.of(segment), outputs);
     }
 
     private void expireIdleTimeout() {
@@ -174,6 +181,19 @@ final class SplitOutputsTest {
         assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
 
         checkEachSecond(2, 0);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
+    /** A deserializer can drop all events of a segment, and Flink's timer counts only records. */
+    @Test
+    void becomesIdleDespiteEventsWithoutRecords() throws InterruptedException {
+        response.onSuccess(0L);
+        open();
+        expireIdleTimeout();
+        for (int offset = 1; offset <= IDLE_SECONDS; offset++) {
+            check(Duration.ofSeconds(1), offset, 0);
+        }
+
         assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
