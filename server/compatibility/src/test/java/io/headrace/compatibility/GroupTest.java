@@ -6,6 +6,7 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.Client.nextRead;
 import static io.headrace.compatibility.Client.sizedEvent;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -110,13 +111,14 @@ class GroupTest {
         Client.assertNoEvent(first);
         EventStreamReader<String> second = client.reader("r2", "g");
         assertThat(group.getOnlineReaders()).containsExactlyInAnyOrder("r1", "r2");
-        Map<String, Integer> distribution = Map.of();
-        for (int i = 0; i < 60 && !distribution.equals(Map.of("r1", 1, "r2", 1)); i++) {
-            assertThat(first.readNextEvent(500).getEvent()).isNull();
-            assertThat(second.readNextEvent(500).getEvent()).isNull();
-            distribution = group.getReaderSegmentDistribution().getReaderSegmentDistribution();
-        }
-        assertThat(distribution).isEqualTo(Map.of("r1", 1, "r2", 1));
+        eventually(
+                "one segment per reader",
+                () -> {
+                    assertThat(first.readNextEvent(500).getEvent()).isNull();
+                    assertThat(second.readNextEvent(500).getEvent()).isNull();
+                    return group.getReaderSegmentDistribution().getReaderSegmentDistribution();
+                },
+                Map.of("r1", 1, "r2", 1)::equals);
         assertThat(group.getReaderSegmentDistribution().getUnassignedSegments()).isZero();
     }
 

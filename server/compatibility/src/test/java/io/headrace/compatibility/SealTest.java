@@ -6,6 +6,7 @@ import static io.headrace.compatibility.Client.next;
 import static io.headrace.compatibility.FailureAssertions.assertStatus;
 import static io.headrace.compatibility.FailureAssertions.awaitFailure;
 import static io.headrace.compatibility.SegmentIds.id;
+import static io.headrace.testkit.waiting.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -21,7 +22,6 @@ import io.pravega.client.stream.ReaderGroupConfig;
 import io.pravega.client.stream.TruncatedDataException;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,7 +73,7 @@ class SealTest {
     }
 
     @Case("SEA-06")
-    void notifiesListenerAtEndOfData(Client client) throws InterruptedException {
+    void notifiesListenerAtEndOfData(Client client) {
         client.createStream("a", 2);
         client.write("a", "1");
         assertThat(client.streams().sealStream(client.scope(), "a")).isTrue();
@@ -86,12 +86,12 @@ class SealTest {
         group.getEndOfDataNotifier(client.executor()).registerListener(end -> notified.countDown());
         EventStreamReader<String> reader = client.reader("r", "g");
         assertThat(next(reader)).isEqualTo("1");
-        boolean done = false;
-        for (int i = 0; i < 60 && !done; i++) {
+        // After a pause as long as the checkpoint interval, the reader would return the next checkpoint instead of
+        // reading.
+        eventually(() -> {
             assertThat(reader.readNextEvent(100).getEvent()).isNull();
-            done = notified.await(500, TimeUnit.MILLISECONDS);
-        }
-        assertThat(done).isTrue();
+            return notified.getCount() == 0;
+        });
     }
 
     @Case("SEA-07")
