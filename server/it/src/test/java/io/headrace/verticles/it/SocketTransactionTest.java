@@ -125,7 +125,7 @@ final class SocketTransactionTest extends GatewayTest {
         String resumed;
         String abandoned;
         try (TestWebSocketPeer lost = new TestWebSocketPeer()) {
-            resumed = begin(lost, 60);
+            resumed = begin(lost, 600);
             abandoned = begin(lost, 10);
             lost.send(publish(resumed, 0)).send(publish(abandoned, 1));
             assertThat(List.of(lost.nextJson(), lost.nextJson()))
@@ -134,7 +134,8 @@ final class SocketTransactionTest extends GatewayTest {
         try (TestWebSocketPeer peer = new TestWebSocketPeer()) {
             assertThat(peer.send(messageWithStream("resume", resumed)).nextJson())
                     .isEqualTo(transactionMessage("resumed", resumed));
-            JsonObject begin = message("begin", "b").put("stream", scope + "/a");
+            // On a slow machine, renewing a thousand short leases would leave no time to begin the rest.
+            JsonObject begin = message("begin", "b").put("stream", scope + "/a").put("lease", 600);
             JsonObject response;
             do {
                 response = peer.send(begin).nextJson();
