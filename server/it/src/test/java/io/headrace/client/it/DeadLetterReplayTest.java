@@ -5,6 +5,7 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.headrace.client.ClientOptions;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Event;
@@ -12,6 +13,7 @@ import io.headrace.client.EventConsumer;
 import io.headrace.client.EventPointer;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.HandlerException;
+import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroup;
@@ -139,7 +141,14 @@ final class DeadLetterReplayTest extends GroupTestBase {
         ConsumerOptions options = ConsumerOptions.defaults().withSessionTimeout(Duration.ofSeconds(HANG_SECONDS));
         TestSubscriber<String> first = read(group, "a", options);
         TestSubscriber<String> second = read(group, "b", options);
-        replay.ignoreElement().blockingAwait();
+        // The replay can lose every conflict with the members' updates until they have caught up.
+        try (HeadraceClient patient = HeadraceClient.connect(
+                ClientOptions.of(server.controller()).withDeadline(Duration.ofSeconds(HANG_SECONDS)))) {
+            patient.deadLetters(failed)
+                    .replay(ReplayOptions.defaults())
+                    .ignoreElement()
+                    .blockingAwait();
+        }
 
         awaitTotal(1_050, first, second);
         assertThat(Flowable.concat(Flowable.fromIterable(first.values()), Flowable.fromIterable(second.values()))
