@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs HTTP and WebSocket workers against three machines, sending each request or connection to the next one, as a round-robin proxy would. */
-@Tag("long")
+@Tag("soak")
 final class WorkerClusterIT {
     private static final StreamName PRICES = StreamName.of("shop/prices");
     private static final int HTTP_WORKERS = 5;
