@@ -55,7 +55,8 @@ final class IdleTimer {
     }
 
     boolean hasExpired() {
-        return step.isDone() && step.join().number > steps;
+        Step current = step.getNow(null);
+        return current != null && current.number > steps;
     }
 
     /**
