@@ -271,12 +271,14 @@ public final class ReaderGroupAdmin {
 
     private Future<Void> replay(List<Replay> replays, long previousCount, long sinceNanos) {
         return shared.fetch().compose(fetched -> {
-            long count = fetched.ends().keySet().stream()
-                    .filter(marker -> Replay.parse(marker).isPresent())
-                    .count();
+            long count = countReplays(fetched);
             if (count + replays.size() <= MAX_REPLAYS) {
                 return shared.update(state -> List.<GroupRecord>of(new Replace(withReplays(state, replays))))
-                        .mapEmpty();
+                        .<Void>mapEmpty()
+                        // The members can win every conflict until they have finished the earlier replays.
+                        .recover(cause -> SharedState.isConflictTimeout(cause) && countReplays(shared.current()) < count
+                                ? replay(replays)
+                                : Future.failedFuture(cause));
             }
             long progressNanos = count < previousCount ? System.nanoTime() : sinceNanos;
             if (System.nanoTime() - progressNanos > REPLAY_TIMEOUT.toNanos()) {
@@ -288,6 +290,12 @@ public final class ReaderGroupAdmin {
                     .delay(SessionMonitor.SUSPECT_INTERVAL)
                     .compose(elapsed -> replay(replays, count, progressNanos));
         });
+    }
+
+    private static long countReplays(GroupState state) {
+        return state.ends().keySet().stream()
+                .filter(marker -> Replay.parse(marker).isPresent())
+                .count();
     }
 
     private static GroupState withReplays(GroupState state, List<Replay> replays) {

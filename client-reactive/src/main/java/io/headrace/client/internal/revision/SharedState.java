@@ -32,6 +32,15 @@ public final class SharedState<S, U> {
     private static final int PAGE_BYTES = 256 << 10;
     private static final long MAX_BACKOFF_MILLIS = 1_000;
 
+    /** The cause of an update's timeout, which shows that nothing was written. */
+    private static final class WriteConflictException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        WriteConflictException() {
+            super("another writer changed the state", null, false, false);
+        }
+    }
+
     private final LoopResources resources;
     private final StreamName stream;
     private final StateModel<S, U> model;
@@ -212,7 +221,8 @@ public final class SharedState<S, U> {
         }
         if (System.nanoTime() - deadlineNanos > 0) {
             return Future.failedFuture(new UnavailableException(
-                    "update of stream " + stream + " timed out: every attempt conflicted with another writer"));
+                    "update of stream " + stream + " timed out: every attempt conflicted with another writer",
+                    new WriteConflictException()));
         }
         return writer.append(StateFrames.changes(plan.changes()), offset).compose(written -> {
             if (written.isEmpty()) {
@@ -226,6 +236,11 @@ public final class SharedState<S, U> {
             batch.complete(plan);
             return attempt(batch, writer, deadlineNanos, backoff);
         });
+    }
+
+    /** Returns whether an update failed because all of its attempts conflicted, and therefore had no effect. */
+    public static boolean isConflictTimeout(Throwable failure) {
+        return failure.getCause() instanceof WriteConflictException;
     }
 
     /** {@link #awaitChange} may already have applied the entry, and later ones. */

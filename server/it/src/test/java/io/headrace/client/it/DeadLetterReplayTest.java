@@ -5,7 +5,6 @@ import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.headrace.client.ClientOptions;
 import io.headrace.client.ConsumerOptions;
 import io.headrace.client.DeadLetter;
 import io.headrace.client.Event;
@@ -13,7 +12,6 @@ import io.headrace.client.EventConsumer;
 import io.headrace.client.EventPointer;
 import io.headrace.client.FailurePolicy;
 import io.headrace.client.HandlerException;
-import io.headrace.client.HeadraceClient;
 import io.headrace.client.KeyRange;
 import io.headrace.client.ProcessingException;
 import io.headrace.client.ReaderGroup;
@@ -24,6 +22,7 @@ import io.headrace.client.StreamName;
 import io.headrace.client.StreamRecord;
 import io.headrace.client.admin.ReplayOptions;
 import io.headrace.server.SubscriberAwaiter;
+import io.headrace.testkit.runner.TestTier;
 import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
@@ -131,7 +130,8 @@ final class DeadLetterReplayTest extends GroupTestBase {
         StreamName orders = records("orders", 4);
         StreamName failed = records("failed", 1);
         ReaderGroup group = createCheckpointingGroup("g", orders);
-        writeLetters(failed, orders, 1_050);
+        int letters = TestTier.size(1_050, 1_600);
+        writeLetters(failed, orders, letters);
         Single<?> replay = client.deadLetters(failed).replay(ReplayOptions.defaults());
 
         assertThatThrownBy(replay::blockingGet)
@@ -141,19 +141,12 @@ final class DeadLetterReplayTest extends GroupTestBase {
         ConsumerOptions options = ConsumerOptions.defaults().withSessionTimeout(Duration.ofSeconds(HANG_SECONDS));
         TestSubscriber<String> first = read(group, "a", options);
         TestSubscriber<String> second = read(group, "b", options);
-        // The replay can lose every conflict with the members' updates until they have caught up.
-        try (HeadraceClient patient = HeadraceClient.connect(
-                ClientOptions.of(server.controller()).withDeadline(Duration.ofSeconds(HANG_SECONDS)))) {
-            patient.deadLetters(failed)
-                    .replay(ReplayOptions.defaults())
-                    .ignoreElement()
-                    .blockingAwait();
-        }
+        replay.ignoreElement().blockingAwait();
 
-        awaitTotal(1_050, first, second);
+        awaitTotal(letters, first, second);
         assertThat(Flowable.concat(Flowable.fromIterable(first.values()), Flowable.fromIterable(second.values()))
                         .blockingIterable())
-                .hasSize(1_050)
+                .hasSize(letters)
                 .doesNotHaveDuplicates();
     }
 }
