@@ -6,6 +6,9 @@ import io.headrace.client.internal.read.SegmentSubscription;
 import io.headrace.client.spi.SegmentEvent;
 import io.headrace.client.spi.SegmentReader;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import io.vertx.core.Future;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -67,6 +70,14 @@ final class DefaultSegmentReader<T> implements SegmentReader<T> {
     @Override
     public void remove(String segment) {
         applyChange(active -> active.remove(segment));
+    }
+
+    @Override
+    public Single<Duration> connectionAge(String segment) {
+        return resources
+                .loop()
+                .single(() -> Future.succeededFuture(
+                        subscription == null ? Duration.ZERO : subscription.connectionAge(segment)));
     }
 
     private void applyChange(Consumer<SegmentSubscription<T>> change) {

@@ -9,6 +9,8 @@ import io.headrace.client.ReaderGroup;
 import io.headrace.client.ReaderOptions;
 import io.headrace.client.SegmentRange;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
+import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
@@ -75,4 +77,13 @@ public interface SegmentReader<T> {
      * @param segment the qualified segment name
      */
     void remove(String segment);
+
+    /**
+     * Emits how long a segment has been read without a reconnection or a retry, which {@link #events} does not report. This
+     * distinguishes a segment without new events from one whose server has just returned. The age is zero until the reader has
+     * sent a read on its current connection, and for a segment that is not being read. Sends no request to the server.
+     *
+     * @param segment the qualified segment name
+     */
+    Single<Duration> connectionAge(String segment);
 }

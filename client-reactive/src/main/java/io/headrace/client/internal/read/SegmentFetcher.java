@@ -81,6 +81,8 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private @Nullable Future<Void> pendingCheck;
 
     private long sentNanos;
+    private boolean hasSent;
+    private long firstSentNanos;
     private ClientLoop.@Nullable Cancellable retryTimer;
 
     public SegmentFetcher(LoopResources resources, String segment, long offset, long endOffset, Sink sink) {
@@ -114,6 +116,11 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     /** Returns whether a request is in flight. */
     public boolean isReading() {
         return requestedBytes > 0;
+    }
+
+    /** Returns the time since the first request on the current connection, or zero if there has been none. */
+    Duration connectionAge() {
+        return hasSent ? Duration.ofNanos(System.nanoTime() - firstSentNanos) : Duration.ZERO;
     }
 
     /**
@@ -202,6 +209,10 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
     private void sendNow(StoreConnection target) {
         isAwaitingReply = true;
         sentNanos = System.nanoTime();
+        if (!hasSent) {
+            hasSent = true;
+            firstSentNanos = sentNanos;
+        }
         target.send(new ReadSegment(
                 segment, offset, requestedBytes, resources.stores().token(segment), requestId));
     }
@@ -333,6 +344,7 @@ public final class SegmentFetcher implements StoreConnection.Exchange {
         }
         connection = null;
         pendingCheck = null;
+        hasSent = false;
         wasInterrupted = true;
     }
 }

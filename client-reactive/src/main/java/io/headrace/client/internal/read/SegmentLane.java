@@ -16,6 +16,7 @@ import io.headrace.codecs.record.RecordTrailer;
 import io.headrace.codecs.wire.EventFrames;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +96,10 @@ public final class SegmentLane<T> implements SegmentFetcher.Sink {
     /** Like {@link #fetchOffset}, but {@link SegmentPosition#FINISHED} once the lane has seen that the segment is sealed. */
     long fetchPosition() {
         return fetcherEnded && fetcher.offset() < endOffset ? SegmentPosition.FINISHED : fetcher.offset();
+    }
+
+    Duration connectionAge() {
+        return fetcher.connectionAge();
     }
 
     /** Starts reading, or finishes immediately if the range is empty. */

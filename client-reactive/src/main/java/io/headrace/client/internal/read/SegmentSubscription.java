@@ -11,6 +11,7 @@ import io.headrace.client.internal.SegmentOperations;
 import io.headrace.client.internal.loop.ClientLoop;
 import io.headrace.client.internal.loop.LoopSubscription;
 import io.headrace.client.spi.SegmentEvent;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -127,6 +128,11 @@ public final class SegmentSubscription<T> extends LoopSubscription<SegmentEvent<
     public void remove(String segment) {
         lanes.remove(segment);
         log.remove(segment);
+    }
+
+    /** See {@link io.headrace.client.spi.SegmentReader#connectionAge}. */
+    public Duration connectionAge(String segment) {
+        return lanes.contains(segment) ? lanes.lane(segment).connectionAge() : Duration.ZERO;
     }
 
     @Override

@@ -19,7 +19,9 @@ import io.headrace.client.spi.SegmentEvent.Truncated;
 import io.headrace.client.spi.SegmentReader;
 import io.headrace.codecs.name.SegmentName;
 import io.reactivex.rxjava3.core.Flowable;
+import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.subscribers.TestSubscriber;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -175,6 +177,30 @@ final class SegmentReaderTest extends ClientTest {
         eventually(() -> events(subscriber).size() == 1200);
         subscriber.cancel();
         reader.events().test().assertError(IllegalStateException.class);
+    }
+
+    @Test
+    void restartsConnectionAgeAfterOutage() {
+        StreamName stream = stream("a", 1);
+        Single<Duration> age = reader.connectionAge(name(stream, 0));
+        reader.add(fullRange(stream, 0));
+        assertThat(age.blockingGet()).isZero();
+        TestSubscriber<SegmentEvent<String>> subscriber = reader.events().test();
+        eventually(() -> !age.blockingGet().isZero());
+        long connectedNanos = System.nanoTime();
+        write(stream, 0, 1);
+        eventually(() -> events(subscriber).size() == 1);
+        Duration sinceConnection = Duration.ofNanos(System.nanoTime() - connectedNanos);
+        assertThat(age.blockingGet()).isGreaterThan(sinceConnection);
+
+        server.pause();
+        eventually(() -> age.blockingGet().isZero());
+        long outageNanos = System.nanoTime();
+        server.resume();
+
+        eventually(() -> !age.blockingGet().isZero());
+        assertThat(age.blockingGet()).isLessThan(Duration.ofNanos(System.nanoTime() - outageNanos));
+        subscriber.assertNoErrors().cancel();
     }
 
     /** Writes events of the form {@code key/number} across ten keys. */

@@ -73,6 +73,7 @@ public final class HeadraceSourceReader<T>
         this.open = open;
         this.holds = new WatermarkHolds(
                 unreadBytes(client),
+                ((SegmentFetcherManager) splitFetcherManager)::connectionAge,
                 System::nanoTime,
                 emitter::recordCount,
                 () -> context.sendSourceEventToCoordinator(new FlushRequest()),

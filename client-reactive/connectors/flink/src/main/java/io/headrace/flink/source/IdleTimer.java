@@ -2,94 +2,84 @@
 package io.headrace.flink.source;
 
 import io.reactivex.rxjava3.core.Single;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Decides when a segment without new records is idle. Flink's own timer also runs during an outage, so a segment would become idle
  * before its backlog has been read, or before its writers have resent their events.
  *
- * <p>The timeout is divided into steps, each of which ends with a request for the segment's unread bytes. A request that fails or is
- * slow restarts the timeout, and the time of the others does not count, so an undetected outage takes at most one step from it. The last
- * request waits for Flink's timer, and is repeated until no bytes are unread. Confined to the task thread.
+ * <p>After the timeout, the server must confirm twice that no bytes are unread: if it had stalled, its first response can overtake the
+ * appends that waited with it. A confirmation counts only if the reader has been connected for a grace period, in which the writers
+ * reconnect too. Confined to the task thread.
  */
 final class IdleTimer {
+    private static final int CONFIRMATIONS = 2;
 
-    /** The least duration of a slow request, of the pause before a repeated one, and of a step if there are more than two. */
-    private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The pause before a confirmation is repeated, and the minimum grace period. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final int MIN_STEPS = 2;
-    private static final int MAX_STEPS = 10;
+    /** Exceeds the writers' retry delays. Without a limit, a proxy that ends connections would disable a long timeout. */
+    private static final long MAX_GRACE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** Numbered from 1. A number above {@link #steps} means that the timer has expired. */
-    private record Step(int number, long endNanos) {}
+    /** The number of consecutive confirmations, and the time from which the next one can be requested. */
+    private record State(int confirmations, long dueNanos) {}
 
     private final LongSupplier nanoTime;
-    private final int steps;
-    private final long stepNanos;
-    private final long intervalNanos;
+    private final long timeoutNanos;
+    private final long graceNanos;
 
     /** Incomplete while a request is in progress. */
-    private CompletableFuture<Step> step;
+    private CompletableFuture<State> state;
 
     /**
      * Starts the timer.
      *
-     * @param timeoutNanos the timeout; without one (0), there is only the last request
+     * @param timeoutNanos the timeout, or 0 if only the watermark generator knows it
      * @param nanoTime a monotonic clock, called on any thread
      */
     IdleTimer(long timeoutNanos, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        this.steps = timeoutNanos == 0
-                ? 1
-                : (int) Math.max(MIN_STEPS, Math.min(MAX_STEPS, timeoutNanos / MIN_INTERVAL_NANOS));
-        this.stepNanos = timeoutNanos / steps;
-        this.intervalNanos = Math.max(stepNanos, MIN_INTERVAL_NANOS);
-        this.step = CompletableFuture.completedFuture(startStep(1, stepNanos));
+        this.timeoutNanos = timeoutNanos;
+        this.graceNanos = Math.max(PAUSE_NANOS, Math.min(MAX_GRACE_NANOS, timeoutNanos));
+        this.state = CompletableFuture.completedFuture(dueIn(0, timeoutNanos));
     }
 
-    private Step startStep(int number, long nanos) {
-        return new Step(number, nanoTime.getAsLong() + nanos);
+    private State dueIn(int confirmations, long nanos) {
+        return new State(confirmations, nanoTime.getAsLong() + nanos);
     }
 
     boolean hasExpired() {
-        Step current = step.getNow(null);
-        return current != null && current.number > steps;
+        State current = state.getNow(null);
+        return current != null && current.confirmations == CONFIRMATIONS;
+    }
+
+    boolean isConfirmationDue() {
+        State current = state.getNow(null);
+        return current != null && current.confirmations < CONFIRMATIONS && nanoTime.getAsLong() - current.dueNanos >= 0;
     }
 
     /**
-     * Sends a request if one is due.
+     * Requests a confirmation, which must be {@linkplain #isConfirmationDue due}.
      *
-     * @param isMarkedIdle whether the watermark generator has marked the segment idle
      * @param unreadBytes asks the server for the number of bytes after the reader's position
+     * @param connectionAge subscribed to after the response, so that it reveals an outage during the request
      */
-    void poll(boolean isMarkedIdle, Supplier<Single<Long>> unreadBytes) {
-        Step current = step.getNow(null);
-        long now = nanoTime.getAsLong();
-        if (current == null || now - current.endNanos < 0) {
-            return;
-        }
-        if (current.number >= steps && !isMarkedIdle) {
-            step = CompletableFuture.completedFuture(new Step(steps, now));
-        } else if (current.number <= steps) {
-            step = unreadBytes
-                    .get()
-                    .map(bytes -> nextStep(current, now, bytes))
-                    .onErrorReturn(failure -> startStep(1, intervalNanos))
-                    .toCompletionStage()
-                    .toCompletableFuture();
-        }
+    void confirm(Single<Long> unreadBytes, Single<Duration> connectionAge) {
+        int confirmations = state.getNow(null).confirmations;
+        state = unreadBytes
+                .flatMap(bytes -> connectionAge.map(age -> next(confirmations, bytes, age.toNanos())))
+                .onErrorReturn(failure -> dueIn(0, graceNanos))
+                .toCompletionStage()
+                .toCompletableFuture();
     }
 
-    private Step nextStep(Step ended, long requestNanos, long unreadBytes) {
-        if (nanoTime.getAsLong() - requestNanos > intervalNanos) {
-            return startStep(1, intervalNanos);
+    private State next(int confirmations, long unreadBytes, long ageNanos) {
+        if (ageNanos < graceNanos) {
+            return dueIn(0, graceNanos - ageNanos);
         }
-        if (ended.number < steps) {
-            return startStep(ended.number + 1, stepNanos);
-        }
-        return unreadBytes == 0 ? startStep(steps + 1, 0) : startStep(steps, MIN_INTERVAL_NANOS);
+        return unreadBytes > 0 ? dueIn(0, PAUSE_NANOS) : dueIn(confirmations + 1, Math.min(PAUSE_NANOS, timeoutNanos));
     }
 }

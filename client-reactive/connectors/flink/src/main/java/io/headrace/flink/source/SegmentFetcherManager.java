@@ -2,9 +2,12 @@
 package io.headrace.flink.source;
 
 import io.headrace.client.Event;
+import io.reactivex.rxjava3.core.Single;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.base.source.reader.fetcher.SingleThreadFetcherManager;
+import org.apache.flink.connector.base.source.reader.fetcher.SplitFetcher;
 import org.apache.flink.connector.base.source.reader.splitreader.SplitReader;
 
 /**
@@ -21,6 +24,14 @@ final class SegmentFetcherManager extends SingleThreadFetcherManager<Event<byte[
     /** Lets the fetcher end once it has read its segments. */
     void notifyNoMoreSplits() {
         isAssignmentComplete = true;
+    }
+
+    /** See {@link SegmentSplitReader#connectionAge}. */
+    Single<Duration> connectionAge(String segment) {
+        SplitFetcher<Event<byte[]>, SegmentSplit> fetcher = getRunningFetcher();
+        return fetcher == null
+                ? Single.just(Duration.ZERO)
+                : ((SegmentSplitReader) fetcher.getSplitReader()).connectionAge(segment);
     }
 
     @Override

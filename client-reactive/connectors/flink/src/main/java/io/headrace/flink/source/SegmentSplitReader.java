@@ -12,7 +12,9 @@ import io.headrace.client.spi.ReadFrontier;
 import io.headrace.client.spi.SegmentEvent;
 import io.headrace.client.spi.SegmentReader;
 import io.headrace.client.spi.SegmentStatus;
+import io.reactivex.rxjava3.core.Single;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -165,6 +167,11 @@ final class SegmentSplitReader implements SplitReader<Event<byte[]>, SegmentSpli
     static final String DATA_LOSS_HINT =
             ". Increase retention, or skip missing data with failOnDataLoss(false) or, in SQL,"
                     + " 'scan.truncated' = 'skip'";
+
+    /** See {@link SegmentReader#connectionAge}. Thread-safe. */
+    Single<Duration> connectionAge(String segment) {
+        return reader.connectionAge(segment);
+    }
 
     @Override
     public void wakeUp() {

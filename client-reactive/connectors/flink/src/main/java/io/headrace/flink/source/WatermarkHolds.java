@@ -2,6 +2,7 @@
 package io.headrace.flink.source;
 
 import io.reactivex.rxjava3.core.Single;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -49,6 +50,7 @@ final class WatermarkHolds {
     private record Finished(SegmentSplit split, long millis) {}
 
     private final Function<SegmentSplit, Single<Long>> unreadBytes;
+    private final Function<String, Single<Duration>> connectionAge;
     private final LongSupplier nanoTime;
     private final LongSupplier emittedRecords;
     private final Runnable requestFlush;
@@ -67,6 +69,7 @@ final class WatermarkHolds {
      * Creates the holds of a subtask that is starting.
      *
      * @param unreadBytes asks the server for the number of bytes after a position
+     * @param connectionAge asks the client how long it has read a segment without interruption
      * @param nanoTime a monotonic clock
      * @param emittedRecords returns the number of records that the subtask has emitted
      * @param requestFlush sends a {@link FlushRequest}
@@ -74,11 +77,13 @@ final class WatermarkHolds {
      */
     WatermarkHolds(
             Function<SegmentSplit, Single<Long>> unreadBytes,
+            Function<String, Single<Duration>> connectionAge,
             LongSupplier nanoTime,
             LongSupplier emittedRecords,
             Runnable requestFlush,
             Runnable wakeUp) {
         this.unreadBytes = unreadBytes;
+        this.connectionAge = connectionAge;
         this.nanoTime = nanoTime;
         this.emittedRecords = emittedRecords;
         this.requestFlush = requestFlush;
@@ -179,9 +184,10 @@ final class WatermarkHolds {
         if (activity.timer == null || !activity.isQuiet) {
             activity.timer = new IdleTimer(outputs.idleTimeoutNanos(), nanoTime);
         }
-        if (activity.isQuiet) {
-            activity.timer.poll(
-                    outputs.watermarkOf(segment.name()).isIdle(), () -> unreadBytes.apply(segment.unread()));
+        if (activity.isQuiet
+                && activity.timer.isConfirmationDue()
+                && outputs.watermarkOf(segment.name()).isIdle()) {
+            activity.timer.confirm(unreadBytes.apply(segment.unread()), connectionAge.apply(segment.name()));
         }
     }
 

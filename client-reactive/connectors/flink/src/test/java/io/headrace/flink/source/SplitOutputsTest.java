@@ -4,6 +4,7 @@ package io.headrace.flink.source;
 import static io.headrace.testkit.runner.HangLimit.HANG_SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.subjects.SingleSubject;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -42,11 +43,14 @@ final class SplitOutputsTest {
 
     private int requests;
 
+    private long connectedNanos = clock.relativeTimeNanos();
+
     private final WatermarkHolds holds = new WatermarkHolds(
             position -> {
                 requests++;
                 return response;
             },
+            segment -> Single.fromCallable(() -> Duration.ofNanos(clock.relativeTimeNanos() - connectedNanos)),
             clock::relativeTimeNanos,
             () -> 0,
             () -> {},
@@ -106,6 +110,17 @@ final class SplitOutputsTest {
         holds.check(List.of(segment), outputs);
     }
 
+    private void reconnect() {
+        connectedNanos = clock.relativeTimeNanos();
+    }
+
+    private void assertIdleAfter(int seconds, int offset) throws InterruptedException {
+        checkEachSecond(seconds - 1, offset);
+        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+        checkEachSecond(1, offset);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
     private void expireIdleTimeout() {
         outputs.createOutputForSplit(SPLIT.splitId()).markIdle();
     }
@@ -130,57 +145,76 @@ final class SplitOutputsTest {
     }
 
     @Test
-    void becomesIdleWithTimeoutIfServerResponds() throws InterruptedException {
+    void becomesIdleAfterTimeoutAndTwoConfirmations() throws InterruptedException {
         response.onSuccess(0L);
         open();
-        checkEachSecond(IDLE_SECONDS - 1, 0);
-        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+        checkEachSecond(IDLE_SECONDS + 2, 0);
+        assertThat(requests).isZero();
 
         expireIdleTimeout();
-        checkEachSecond(1, 0);
-        assertThat(emitted).contains(WatermarkStatus.IDLE);
+        assertIdleAfter(2, 0);
 
         checkEachSecond(2, 0);
-        assertThat(requests).isEqualTo(IDLE_SECONDS);
+        assertThat(requests).isEqualTo(2);
     }
 
-    /** The server returns before the writers have resent their events, whether or not Flink's timeout has expired by then. */
+    /** The server returns before the writers have resent their events, whether or not the timeout has expired by then. */
     @ParameterizedTest
     @ValueSource(ints = {IDLE_SECONDS - 1, IDLE_SECONDS + 1})
-    void excludesOutageFromIdleTimeout(int outageSeconds) throws InterruptedException {
-        response.onSuccess(0L);
+    void restartsIdleTimeoutAfterOutage(int outageSeconds) throws InterruptedException {
         open();
-        checkEachSecond(IDLE_SECONDS - 1, 0);
         checkEachSecond(1, 10);
-        response = SingleSubject.create();
-        checkEachSecond(outageSeconds, 10);
+        checkEachSecond(1, 10);
         expireIdleTimeout();
+        checkEachSecond(outageSeconds - 1, 10);
 
+        reconnect();
         response.onSuccess(0L);
-        checkEachSecond(IDLE_SECONDS - 1, 10);
-        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
 
-        checkEachSecond(1, 10);
-        assertThat(emitted).contains(WatermarkStatus.IDLE);
+        assertIdleAfter(IDLE_SECONDS + 1, 10);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, IDLE_SECONDS})
-    void restartsIdleTimeoutAfterOutageThatBeginsJustBeforeItExpires(int idleSeconds) throws InterruptedException {
-        outputs = createOutputs(idleSeconds);
+    @Test
+    void restartsIdleTimeoutAfterReconnectionBetweenConfirmations() throws InterruptedException {
         response.onSuccess(0L);
         open();
-        checkEachSecond(idleSeconds - 1, 0);
-        response = SingleSubject.create();
         expireIdleTimeout();
-        checkEachSecond(3, 0);
+        checkEachSecond(IDLE_SECONDS, 0);
+        assertThat(requests).isOne();
+
+        reconnect();
+
+        assertIdleAfter(IDLE_SECONDS + 1, 0);
+    }
+
+    @Test
+    void becomesIdleDespiteRegularReconnections() throws InterruptedException {
+        outputs = createOutputs(3600);
+        response.onSuccess(0L);
+        open();
+        expireIdleTimeout();
+        check(Duration.ofMinutes(55), 0);
+        reconnect();
+
+        check(Duration.ofMinutes(5), 0);
+
+        assertIdleAfter(1, 0);
+    }
+
+    /** The response to the first request can overtake the appends that waited with it. */
+    @Test
+    void staysActiveAfterStallThatCoversEndOfTimeout() throws InterruptedException {
+        outputs = createOutputs(60);
+        open();
+        expireIdleTimeout();
+        check(Duration.ofSeconds(60), 0);
+        check(Duration.ofSeconds(4), 0);
 
         response.onSuccess(0L);
-        checkEachSecond(idleSeconds - 1, 0);
         check(Duration.ofMillis(900), 0);
         assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
 
-        checkEachSecond(2, 0);
+        checkEachSecond(1, 0);
         assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
@@ -190,7 +224,7 @@ final class SplitOutputsTest {
         response.onSuccess(0L);
         open();
         expireIdleTimeout();
-        for (int offset = 1; offset <= IDLE_SECONDS; offset++) {
+        for (int offset = 1; offset <= IDLE_SECONDS + 1; offset++) {
             check(Duration.ofSeconds(1), offset, 0);
         }
 
@@ -207,22 +241,20 @@ final class SplitOutputsTest {
 
         response = SingleSubject.create();
         response.onSuccess(0L);
-        checkEachSecond(1, 0);
-        assertThat(emitted).contains(WatermarkStatus.IDLE);
+        assertIdleAfter(2, 0);
     }
 
     @Test
-    void excludesFailedRequestsFromIdleTimeout() throws InterruptedException {
+    void restartsIdleTimeoutAfterFailedRequest() throws InterruptedException {
         response.onError(new IOException("unavailable"));
         open();
         expireIdleTimeout();
-        checkEachSecond(IDLE_SECONDS + 1, 0);
+        checkEachSecond(IDLE_SECONDS, 0);
 
         response = SingleSubject.create();
         response.onSuccess(0L);
-        checkEachSecond(IDLE_SECONDS - 1, 0);
 
-        assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
+        assertIdleAfter(IDLE_SECONDS + 1, 0);
     }
 
     @Test
