@@ -11,21 +11,28 @@ import java.util.function.LongSupplier;
  * Decides when a segment without new records is idle. Flink's own timer also runs during an outage, so a segment would become idle
  * before its backlog has been read, or before its writers have resent their events.
  *
- * <p>After the timeout, the server must confirm twice that no bytes are unread: if it had stalled, its first response can overtake the
- * appends that waited with it. A confirmation counts only if the reader has been connected for a grace period, in which the writers
- * reconnect too. Confined to the task thread.
+ * <p>After the timeout, the timer asks for the segment's length, and waits until the reader has got that far. It does so twice, because
+ * a stalled server's first response can overtake the appends that waited with it. After a reconnection, a failed request or a slow one,
+ * the writers first get a grace period to resend their events. Confined to the task thread.
  */
 final class IdleTimer {
-    private static final int CONFIRMATIONS = 2;
+    private static final int REQUESTS = 2;
 
-    /** The pause before a confirmation is repeated, and the minimum grace period. */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The latency above which a request is slow, the longest pause between the requests, and the shortest grace period. */
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Exceeds the writers' retry delays. Without a limit, a proxy that ends connections would disable a long timeout. */
     private static final long MAX_GRACE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** The number of consecutive confirmations, and the time from which the next one can be requested. */
-    private record State(int confirmations, long dueNanos) {}
+    /**
+     * The progress since the last record.
+     *
+     * @param responses the number of responses since the last grace period
+     * @param endOffset the offset that the reader must reach
+     * @param dueNanos the earliest time of the next request
+     * @param wasSlow whether a slow request has started a grace period; a second one does not, so that a slow link permits idleness
+     */
+    private record State(int responses, long endOffset, long dueNanos, boolean wasSlow) {}
 
     private final LongSupplier nanoTime;
     private final long timeoutNanos;
@@ -33,6 +40,8 @@ final class IdleTimer {
 
     /** Incomplete while a request is in progress. */
     private CompletableFuture<State> state;
+
+    private long readOffset;
 
     /**
      * Starts the timer.
@@ -43,43 +52,57 @@ final class IdleTimer {
     IdleTimer(long timeoutNanos, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.timeoutNanos = timeoutNanos;
-        this.graceNanos = Math.max(PAUSE_NANOS, Math.min(MAX_GRACE_NANOS, timeoutNanos));
-        this.state = CompletableFuture.completedFuture(dueIn(0, timeoutNanos));
+        this.graceNanos = Math.max(INTERVAL_NANOS, Math.min(MAX_GRACE_NANOS, timeoutNanos));
+        this.state = CompletableFuture.completedFuture(restart(timeoutNanos, false));
     }
 
-    private State dueIn(int confirmations, long nanos) {
-        return new State(confirmations, nanoTime.getAsLong() + nanos);
+    private State restart(long nanos, boolean wasSlow) {
+        return new State(0, 0, nanoTime.getAsLong() + nanos, wasSlow);
+    }
+
+    /** Records the reader's offset, which advances without records if the deserializer drops events. */
+    void advanceTo(long offset) {
+        readOffset = offset;
     }
 
     boolean hasExpired() {
         State current = state.getNow(null);
-        return current != null && current.confirmations == CONFIRMATIONS;
+        return current != null && current.responses == REQUESTS && readOffset >= current.endOffset;
     }
 
-    boolean isConfirmationDue() {
+    boolean isRequestDue() {
         State current = state.getNow(null);
-        return current != null && current.confirmations < CONFIRMATIONS && nanoTime.getAsLong() - current.dueNanos >= 0;
+        return current != null
+                && current.responses < REQUESTS
+                && readOffset >= current.endOffset
+                && nanoTime.getAsLong() - current.dueNanos >= 0;
     }
 
     /**
-     * Requests a confirmation, which must be {@linkplain #isConfirmationDue due}.
+     * Sends a request, which must be {@linkplain #isRequestDue due}.
      *
-     * @param unreadBytes asks the server for the number of bytes after the reader's position
+     * @param endOffset asks the server for the offset at which the segment's data ends
      * @param connectionAge subscribed to after the response, so that it reveals an outage during the request
      */
-    void confirm(Single<Long> unreadBytes, Single<Duration> connectionAge) {
-        int confirmations = state.getNow(null).confirmations;
-        state = unreadBytes
-                .flatMap(bytes -> connectionAge.map(age -> next(confirmations, bytes, age.toNanos())))
-                .onErrorReturn(failure -> dueIn(0, graceNanos))
+    void request(Single<Long> endOffset, Single<Duration> connectionAge) {
+        State current = state.getNow(null);
+        long sentNanos = nanoTime.getAsLong();
+        state = endOffset
+                .flatMap(end -> connectionAge.map(age -> next(current, sentNanos, end, age.toNanos())))
+                .onErrorReturn(failure -> restart(graceNanos, false))
                 .toCompletionStage()
                 .toCompletableFuture();
     }
 
-    private State next(int confirmations, long unreadBytes, long ageNanos) {
-        if (ageNanos < graceNanos) {
-            return dueIn(0, graceNanos - ageNanos);
+    private State next(State current, long sentNanos, long endOffset, long ageNanos) {
+        long now = nanoTime.getAsLong();
+        if (now - sentNanos > INTERVAL_NANOS && !current.wasSlow) {
+            return restart(graceNanos, true);
         }
-        return unreadBytes > 0 ? dueIn(0, PAUSE_NANOS) : dueIn(confirmations + 1, Math.min(PAUSE_NANOS, timeoutNanos));
+        if (ageNanos < graceNanos) {
+            return restart(graceNanos - ageNanos, false);
+        }
+        return new State(
+                current.responses + 1, endOffset, now + Math.min(INTERVAL_NANOS, timeoutNanos), current.wasSlow);
     }
 }

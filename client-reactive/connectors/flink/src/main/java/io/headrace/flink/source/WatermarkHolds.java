@@ -130,16 +130,16 @@ final class WatermarkHolds {
     /** Returns whether an open segment has been read as far as it had been written at the first call. */
     boolean hasReadBacklog(SegmentState segment) {
         Activity activity = Objects.requireNonNull(activities.get(segment.name()));
-        SegmentSplit position = segment.unread();
         if (activity.backlogEnd == null || activity.backlogEnd.isCompletedExceptionally()) {
-            activity.backlogEnd = unreadBytes
-                    .apply(position)
-                    .map(bytes -> position.offset() + bytes)
-                    .toCompletionStage()
-                    .toCompletableFuture();
+            activity.backlogEnd = endOffsetOf(segment).toCompletionStage().toCompletableFuture();
         }
-        return position.offset()
+        return segment.unread().offset()
                 >= activity.backlogEnd.exceptionally(failure -> Long.MAX_VALUE).getNow(Long.MAX_VALUE);
+    }
+
+    private Single<Long> endOffsetOf(SegmentState segment) {
+        SegmentSplit position = segment.unread();
+        return unreadBytes.apply(position).map(bytes -> position.offset() + bytes);
     }
 
     void onFinished(SegmentSplit split, long millis) {
@@ -184,10 +184,11 @@ final class WatermarkHolds {
         if (activity.timer == null || !activity.isQuiet) {
             activity.timer = new IdleTimer(outputs.idleTimeoutNanos(), nanoTime);
         }
+        activity.timer.advanceTo(segment.unread().offset());
         if (activity.isQuiet
-                && activity.timer.isConfirmationDue()
+                && activity.timer.isRequestDue()
                 && outputs.watermarkOf(segment.name()).isIdle()) {
-            activity.timer.confirm(unreadBytes.apply(segment.unread()), connectionAge.apply(segment.name()));
+            activity.timer.request(endOffsetOf(segment), connectionAge.apply(segment.name()));
         }
     }
 

@@ -203,12 +203,10 @@ final class SplitOutputsTest {
 
     /** The response to the first request can overtake the appends that waited with it. */
     @Test
-    void staysActiveAfterStallThatCoversEndOfTimeout() throws InterruptedException {
-        outputs = createOutputs(60);
+    void staysActiveAfterStallThatEndsWithTimeout() throws InterruptedException {
         open();
         expireIdleTimeout();
-        check(Duration.ofSeconds(60), 0);
-        check(Duration.ofSeconds(4), 0);
+        checkEachSecond(IDLE_SECONDS, 0);
 
         response.onSuccess(0L);
         check(Duration.ofMillis(900), 0);
@@ -218,30 +216,64 @@ final class SplitOutputsTest {
         assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
-    /** A deserializer can drop all events of a segment, and Flink's timer counts only records. */
     @Test
-    void becomesIdleDespiteEventsWithoutRecords() throws InterruptedException {
-        response.onSuccess(0L);
+    void restartsIdleTimeoutAfterStallThatKeepsConnection() throws InterruptedException {
         open();
         expireIdleTimeout();
-        for (int offset = 1; offset <= IDLE_SECONDS + 1; offset++) {
+        checkEachSecond(IDLE_SECONDS + 3, 0);
+
+        response.onSuccess(0L);
+
+        assertIdleAfter(IDLE_SECONDS + 1, 0);
+    }
+
+    @Test
+    void becomesIdleIfEveryRequestIsSlow() throws InterruptedException {
+        open();
+        expireIdleTimeout();
+        for (int request = 1; request <= 3; request++) {
+            check(Duration.ofSeconds(IDLE_SECONDS), 0);
+            check(Duration.ofSeconds(2), 0);
+            response.onSuccess(0L);
+            response = SingleSubject.create();
+        }
+
+        checkEachSecond(1, 0);
+
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
+    }
+
+    /** A deserializer can drop all events of a segment, and Flink's timer counts only records. */
+    @Test
+    void becomesIdleDespiteContinuousEventsWithoutRecords() throws InterruptedException {
+        response.onSuccess(1L);
+        open();
+        expireIdleTimeout();
+        for (int offset = 1; offset <= IDLE_SECONDS + 2; offset++) {
+            assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
             check(Duration.ofSeconds(1), offset, 0);
         }
 
         assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
-    @Test
-    void staysActiveUntilServerHasNoUnreadEvents() throws InterruptedException {
-        response.onSuccess(10L);
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void staysActiveUntilBacklogIsRead(int earlierConfirmations) throws InterruptedException {
+        response.onSuccess(0L);
         open();
         expireIdleTimeout();
-        checkEachSecond(2 * IDLE_SECONDS, 0);
+        checkEachSecond(IDLE_SECONDS - 1 + earlierConfirmations, 0);
+        response = SingleSubject.create();
+        response.onSuccess(10L);
+        checkEachSecond(IDLE_SECONDS, 0);
+        check(Duration.ofSeconds(1), 9, 0);
         assertThat(emitted).doesNotContain(WatermarkStatus.IDLE);
 
         response = SingleSubject.create();
         response.onSuccess(0L);
-        assertIdleAfter(2, 0);
+        check(Duration.ofSeconds(1), 10, 0);
+        assertThat(emitted).contains(WatermarkStatus.IDLE);
     }
 
     @Test
