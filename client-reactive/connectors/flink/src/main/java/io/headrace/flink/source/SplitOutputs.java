@@ -5,6 +5,7 @@ import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.common.eventtime.WatermarkOutput;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class SplitOutputs<T> implements ReaderOutput<T> {
 
     private static final String HOLD = "held by the Headrace source";
+
+    private static final Set<String> STOPPED_MODES = Set.of("SOURCE_STOPPED", "DATA_FINISHED");
 
     private final ReaderOutput<T> output;
 
@@ -99,10 +102,13 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
 
     /** Returns whether watermark alignment has stopped Flink from polling the subtask. */
     boolean isWaitingForAlignment() {
-        return multiplexer != null
-                && read(read(read(output, "splitLocalOutputs"), "watermarkUpdateListener"), "operatingMode")
-                        .toString()
-                        .equals("WAITING_FOR_ALIGNMENT");
+        return multiplexer != null && operatingMode().equals("WAITING_FOR_ALIGNMENT");
+    }
+
+    /** Returns the state of Flink's source operator. */
+    private String operatingMode() {
+        return read(read(read(output, "splitLocalOutputs"), "watermarkUpdateListener"), "operatingMode")
+                .toString();
     }
 
     /** Raises a split's watermark, which takes effect with the next {@link #hold}. */
@@ -118,7 +124,9 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
      * @param millis the time, or empty to leave both to the splits; a subtask without any then becomes idle
      */
     void hold(OptionalLong millis) {
-        if (multiplexer == null) {
+        // The enumerator's events also arrive after the savepoint of a stopping job. A watermark would then close
+        // windows that the restored job emits again.
+        if (multiplexer == null || STOPPED_MODES.contains(operatingMode())) {
             return;
         }
         // An output's watermark cannot decrease.

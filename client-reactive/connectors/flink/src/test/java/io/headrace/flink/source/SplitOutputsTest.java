@@ -34,6 +34,28 @@ final class SplitOutputsTest {
     private static final int IDLE_SECONDS = 5;
     private static final SegmentSplit SPLIT = new SegmentSplit("s/a/0.#epoch.0", 0, 0, Long.MAX_VALUE, false);
 
+    /** Has the field in which Flink's source operator keeps its state. */
+    private static final class FakeSourceOperator implements TimestampsAndWatermarks.WatermarkUpdateListener {
+        @SuppressWarnings("UnusedVariable") // read by reflection
+        private String operatingMode = "READING";
+
+        @Override
+        public void updateIdle(boolean isIdle) {}
+
+        @Override
+        public void updateCurrentEffectiveWatermark(long watermark) {}
+
+        @Override
+        public void updateCurrentSplitWatermark(String splitId, long watermark) {}
+
+        @Override
+        public void updateCurrentSplitIdle(String splitId, boolean idle) {}
+
+        @Override
+        public void splitFinished(String splitId) {}
+    }
+
+    private final FakeSourceOperator operator = new FakeSourceOperator();
     private final List<Object> emitted = new ArrayList<>();
     private final Semaphore checksDue = new Semaphore(1);
     private final ManualClock clock = new ManualClock();
@@ -71,9 +93,7 @@ final class SplitOutputsTest {
                                 SystemClock.getInstance(),
                                 UnregisteredMetricGroups.createUnregisteredTaskMetricGroup()
                                         .getIOMetricGroup())
-                        .createMainOutput(
-                                recorder(DataOutput.class, emitted),
-                                recorder(TimestampsAndWatermarks.WatermarkUpdateListener.class, new ArrayList<>())),
+                        .createMainOutput(recorder(DataOutput.class, emitted), operator),
                 split -> {});
     }
 
@@ -287,6 +307,18 @@ final class SplitOutputsTest {
         response.onSuccess(0L);
 
         assertIdleAfter(IDLE_SECONDS + 1, 0);
+    }
+
+    /** Windows that a watermark closes after the final savepoint would be emitted again after the restore. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SOURCE_STOPPED", "DATA_FINISHED"})
+    void emitsNothingOnceSourceHasStopped(String mode) {
+        operator.operatingMode = mode;
+
+        outputs.hold(OptionalLong.of(7));
+        outputs.hold(OptionalLong.empty());
+
+        assertThat(emitted).isEmpty();
     }
 
     @Test
