@@ -176,11 +176,14 @@ final class SourceIT extends FlinkSourceTestBase {
                 .map(new FailOnce(scope))
                 .map(new JobOutputCollector(scope))
                 .sinkTo(new DiscardingSink<>());
-        start(env);
-        eventually(() -> {
-            write(stream, 1);
-            return !JobOutputCollector.records(scope).isEmpty();
-        });
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            start(env);
+            eventually(() -> {
+                write(stream, 1);
+                return !JobOutputCollector.records(scope).isEmpty();
+            });
+            assertThat(log.text()).as("access to Flink's internals").doesNotContain("with this Flink version");
+        }
         assertThat(JobOutputCollector.records(scope).get(0))
                 .isEqualTo(JobOutputCollector.records(scope + "-first").get(0));
     }

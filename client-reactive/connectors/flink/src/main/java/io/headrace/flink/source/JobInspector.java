@@ -256,7 +256,8 @@ final class JobInspector {
                 .getTransitiveChainedTaskConfigsWithSelf(loader).values().stream();
     }
 
-    private static Object read(Object owner, String name) throws ReflectiveOperationException {
+    /** Reads a private field of one of Flink's objects. */
+    static Object read(Object owner, String name) throws ReflectiveOperationException {
         Field field = owner.getClass().getDeclaredField(name);
         field.setAccessible(true);
         return field.get(owner);

@@ -46,6 +46,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
 
     private final SplitEnumeratorContext<SegmentSplit> context;
     private final SourceSettings settings;
+    private final BlockedEventReleaser blockedEvents;
     private final SegmentLedger ledger = new SegmentLedger();
     private final CheckpointCutCollector cuts = new CheckpointCutCollector();
 
@@ -106,6 +107,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             SplitEnumeratorContext<SegmentSplit> context, SourceSettings settings, @Nullable SourceState state) {
         this.context = context;
         this.settings = settings;
+        this.blockedEvents = new BlockedEventReleaser(context);
         this.nextDiscoveryMillis = nowMillis();
         if (state != null) {
             isInitialized = state.isInitialized();
@@ -406,6 +408,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     public void addReader(int subtask) {
         ReaderInfo reader = context.registeredReaders().get(subtask);
         if (reader != null) {
+            blockedEvents.onRegistered(subtask);
             ledger.register(subtask, reader.getReportedSplitsOnRegistration());
             fetchSuccessors();
             assign();
@@ -414,6 +417,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
 
     @Override
     public void addSplitsBack(List<SegmentSplit> splits, int subtask) {
+        blockedEvents.onReset(subtask);
         ledger.reset(subtask, splits);
         unresolved.values().removeIf(holder -> holder == subtask);
         holds.remove(subtask);
