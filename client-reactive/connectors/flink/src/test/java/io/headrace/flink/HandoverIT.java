@@ -33,14 +33,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
+import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
+import org.apache.flink.streaming.api.operators.StreamMap;
+import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
+import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.test.junit5.InjectMiniCluster;
 import org.apache.flink.util.Collector;
 import org.junit.jupiter.api.Test;
@@ -92,6 +97,26 @@ final class HandoverIT extends FlinkSourceTestBase {
             new JobOutputCollector(name + " subtasks")
                     .map(getRuntimeContext().getTaskInfo().getIndexOfThisSubtask() + "/" + timeOf(event));
             return event;
+        }
+    }
+
+    /** Records each time that all inputs become idle. */
+    private static final class IdlenessRecorder extends StreamMap<String, String> {
+        private static final long serialVersionUID = 1L;
+
+        private final String name;
+
+        IdlenessRecorder(String name) {
+            super(event -> event);
+            this.name = name;
+        }
+
+        @Override
+        public void processWatermarkStatus(WatermarkStatus status) throws Exception {
+            super.processWatermarkStatus(status);
+            if (status.isIdle()) {
+                new JobOutputCollector(name).map("");
+            }
         }
     }
 
@@ -390,6 +415,75 @@ final class HandoverIT extends FlinkSourceTestBase {
 
         step(stream, keysIn(0, 1), keysIn(0, 1));
         assertThat(JobOutputCollector.records(scope + " late")).allMatch(event -> event.startsWith(slowKey + "/0 "));
+    }
+
+    @Test
+    void alignsWithoutWatermarkOfFailedAttempt(@InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName busy = createStream("busy", 1);
+        StreamName quiet = createStream("quiet", 1);
+        write(busy, "0/101");
+        write(quiet, "1/101");
+        String failures = scope + " failures";
+        WatermarkStrategy<String> failing = inOrder().withTimestampAssigner((event, none) -> {
+            if (timeOf(event) == 102 && JobOutputCollector.records(failures).isEmpty()) {
+                new JobOutputCollector(failures).map(event);
+                throw new IllegalStateException("injected failure");
+            }
+            return timeOf(event);
+        });
+        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
+            JobClient job = start(
+                    source(busy).streams(busy.toString(), quiet.toString()),
+                    failing.withIdleness(IDLE_TIMEOUT)
+                            .withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(10)),
+                    2,
+                    settings(""));
+            eventually(() -> JobOutputCollector.records(scope).size() == 2);
+            savepoint(job);
+            checkpoint(cluster, job);
+            write(busy, "0/102");
+            eventually(() -> JobOutputCollector.records(scope).contains("0/102"));
+
+            // Each event would exceed the drift from the quiet segment's earlier watermark.
+            for (int time = 1000; time < 11_000; time += 1000) {
+                int logged = log.text().length();
+                eventually(() -> log.text().indexOf("Distributing maxAllowedWatermark", logged) >= 0);
+                String event = "0/" + time;
+                write(busy, event);
+                eventually(() -> JobOutputCollector.records(scope).contains(event));
+            }
+        }
+    }
+
+    /** Flink discards the final watermark of an idle subtask. */
+    @ParameterizedTest(name = "sealed {0}")
+    @ValueSource(booleans = {false, true})
+    void closesWindowsOfIdleSourceWhenDrained(boolean isSealed) throws Exception {
+        StreamName stream = createStream("a", 1);
+        write(stream, "0/1");
+        if (isSealed) {
+            admin.sealStream(stream).blockingAwait();
+        }
+        StreamExecutionEnvironment env = environment("").setParallelism(2);
+        env.fromSource(
+                        source(stream).build(),
+                        isSealed ? inOrder() : inOrder().withIdleness(Duration.ofMillis(100)),
+                        "source")
+                .global()
+                .transform("idleness", Types.STRING, new IdlenessRecorder(scope + " idle"))
+                .setParallelism(1)
+                .windowAll(TumblingEventTimeWindows.of(Duration.ofDays(1)))
+                .reduce((first, second) -> first)
+                .map(new JobOutputCollector(scope))
+                .sinkTo(new DiscardingSink<>());
+        JobClient job = start(env);
+        eventually(() -> !JobOutputCollector.records(scope + " idle").isEmpty());
+        savepoint(job);
+
+        job.stopWithSavepoint(true, directory.resolve("savepoints").toUri().toString(), SavepointFormatType.DEFAULT)
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
+
+        assertThat(JobOutputCollector.records(scope)).containsExactly("0/1");
     }
 
     @Test

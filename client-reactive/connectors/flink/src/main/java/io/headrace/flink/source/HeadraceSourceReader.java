@@ -132,6 +132,8 @@ public final class HeadraceSourceReader<T>
     public InputStatus pollNext(ReaderOutput<T> currentOutput) throws Exception {
         if (outputs == null) {
             outputs = new SplitOutputs<>(currentOutput, this::saveFinalWatermark);
+            outputs.resetAlignment();
+            outputs.onDrain(this::stayActiveUntilEnd);
         }
         holds.check(open.values(), outputs);
         InputStatus status = super.pollNext(outputs);
@@ -203,10 +205,14 @@ public final class HeadraceSourceReader<T>
         }
     }
 
-    @Override
-    public void notifyNoMoreSplits() {
+    private void stayActiveUntilEnd() {
         holds.end();
         applyHolds();
+    }
+
+    @Override
+    public void notifyNoMoreSplits() {
+        stayActiveUntilEnd();
         ((SegmentFetcherManager) splitFetcherManager).notifyNoMoreSplits();
         super.notifyNoMoreSplits();
     }

@@ -6,13 +6,17 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.flink.api.common.eventtime.Watermark;
+import org.apache.flink.api.common.eventtime.WatermarkAlignmentParams;
 import org.apache.flink.api.common.eventtime.WatermarkOutput;
 import org.apache.flink.api.common.eventtime.WatermarkOutputMultiplexer;
 import org.apache.flink.api.common.eventtime.WatermarksWithIdleness;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceOutput;
+import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
+import org.apache.flink.runtime.source.event.ReportedWatermarkEvent;
 import org.apache.flink.runtime.util.EnvironmentInformation;
 import org.apache.flink.streaming.api.operators.source.NoOpTimestampsAndWatermarks;
 import org.apache.flink.streaming.api.operators.source.SourceOutputWithWatermarks;
@@ -105,10 +109,36 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
         return multiplexer != null && operatingMode().equals("WAITING_FOR_ALIGNMENT");
     }
 
-    /** Returns the state of Flink's source operator. */
     private String operatingMode() {
-        return read(read(read(output, "splitLocalOutputs"), "watermarkUpdateListener"), "operatingMode")
-                .toString();
+        return read(sourceOperator(), "operatingMode").toString();
+    }
+
+    private Object sourceOperator() {
+        return read(read(output, "splitLocalOutputs"), "watermarkUpdateListener");
+    }
+
+    /**
+     * Excludes the subtask from watermark alignment until it reports a watermark. Flink would keep that of an earlier attempt, and
+     * pause the other subtasks for as long as this one has no events.
+     */
+    void resetAlignment() {
+        if (multiplexer != null
+                && ((WatermarkAlignmentParams) read(sourceOperator(), "watermarkAlignmentParams")).isEnabled()) {
+            ((OperatorEventGateway) read(sourceOperator(), "operatorEventGateway"))
+                    .sendEventToCoordinator(new ReportedWatermarkEvent(Long.MAX_VALUE));
+        }
+    }
+
+    /** Runs an action on the task thread if the job is drained, before Flink emits the final watermark. */
+    void onDrain(Runnable action) {
+        if (multiplexer != null) {
+            var stopped = (CompletableFuture<?>) read(read(sourceOperator(), "availabilityHelper"), "forcedStopFuture");
+            var unused = stopped.thenRun(() -> {
+                if (operatingMode().equals("SOURCE_DRAINED")) {
+                    action.run();
+                }
+            });
+        }
     }
 
     /** Raises a split's watermark, which takes effect with the next {@link #hold}. */
