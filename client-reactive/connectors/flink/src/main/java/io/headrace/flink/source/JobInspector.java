@@ -17,6 +17,7 @@ import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
 import org.apache.flink.streaming.api.datastream.AsyncDataStream;
 import org.apache.flink.streaming.api.graph.NonChainedOutput;
 import org.apache.flink.streaming.api.graph.StreamConfig;
+import org.apache.flink.streaming.api.operators.SourceOperatorFactory;
 import org.apache.flink.streaming.api.operators.async.AsyncWaitOperatorFactory;
 import org.apache.flink.streaming.runtime.partitioner.RebalancePartitioner;
 import org.apache.flink.streaming.runtime.partitioner.RescalePartitioner;
@@ -164,6 +165,7 @@ final class JobInspector {
                 .findFirst()
                 .map(source -> untilExchange(source).toList())
                 .orElseThrow();
+        warnOfMixedBoundedness(vertices, loader);
         boolean buffersEvents = upstream.stream()
                 .flatMap(vertex -> operators(vertex, loader))
                 .anyMatch(operator -> String.valueOf(operator.getOperatorName()).contains(LOCAL_WINDOW_AGGREGATE));
@@ -196,6 +198,24 @@ final class JobInspector {
                 buffersEvents,
                 assignsWatermarks,
                 reordering);
+    }
+
+    /** Flink has these faults with any source, and no source can avoid them. */
+    private static void warnOfMixedBoundedness(List<JobVertex> vertices, ClassLoader loader) {
+        long kinds = vertices.stream()
+                .flatMap(vertex -> operators(vertex, loader))
+                .filter(operator -> SourceOperatorFactory.class.equals(operator.getStreamOperatorFactoryClass(loader)))
+                .map(operator -> operator.<SourceOperatorFactory<?>>getStreamOperatorFactory(loader)
+                        .getBoundedness())
+                .distinct()
+                .count();
+        if (kinds > 1) {
+            LOG.warn(
+                    "The job has bounded and unbounded sources. Once a bounded input of an operator has finished and the"
+                            + " others are idle, Flink treats all later events as late, and an aligned bounded source can keep"
+                            + " the job from restarting; use neither idleness nor alignment with such inputs, or seal the bounded"
+                            + " source's streams and read them without a stopping position");
+        }
     }
 
     /** Returns the tasks that an event passes before it meets the events of all other subtasks. */
