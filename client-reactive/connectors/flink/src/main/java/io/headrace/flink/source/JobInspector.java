@@ -200,7 +200,7 @@ final class JobInspector {
                 reordering);
     }
 
-    /** Flink has these faults with any source, and no source can avoid them. */
+    /** Flink has these faults with any source. */
     private static void warnOfMixedBoundedness(List<JobVertex> vertices, ClassLoader loader) {
         long kinds = vertices.stream()
                 .flatMap(vertex -> operators(vertex, loader))
