@@ -28,9 +28,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntToDoubleFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.flink.api.common.JobStatus;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
 import org.apache.flink.api.common.typeinfo.Types;
@@ -38,12 +40,14 @@ import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.core.execution.JobClient;
 import org.apache.flink.core.execution.SavepointFormatType;
+import org.apache.flink.runtime.execution.ExecutionState;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.ProcessFunction;
 import org.apache.flink.streaming.api.functions.sink.v2.DiscardingSink;
 import org.apache.flink.streaming.api.operators.StreamMap;
+import org.apache.flink.streaming.api.watermark.Watermark;
 import org.apache.flink.streaming.api.windowing.assigners.TumblingEventTimeWindows;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.test.junit5.InjectMiniCluster;
@@ -60,10 +64,9 @@ final class HandoverIT extends FlinkSourceTestBase {
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
     private static final String FINISHED = "Finished reading split(s) [";
 
-    /** Records each event, and separately the late ones and the latest watermark. */
+    /** Records each event, and separately the late ones. */
     private static final class Probe extends ProcessFunction<String, String> {
         private static final long serialVersionUID = 1L;
-        private static final Map<String, Long> WATERMARKS = new ConcurrentHashMap<>();
 
         private final String name;
 
@@ -74,7 +77,6 @@ final class HandoverIT extends FlinkSourceTestBase {
         @Override
         public void processElement(String event, Context context, Collector<String> out) {
             long watermark = context.timerService().currentWatermark();
-            WATERMARKS.put(name, watermark);
             if (context.timestamp() <= watermark) {
                 new JobOutputCollector(name + " late").map(event + " at " + watermark);
             }
@@ -100,22 +102,29 @@ final class HandoverIT extends FlinkSourceTestBase {
         }
     }
 
-    /** Records each time that all inputs become idle. */
-    private static final class IdlenessRecorder extends StreamMap<String, String> {
+    /** Records the latest watermark, and each time that all inputs become idle. */
+    private static final class WatermarkRecorder extends StreamMap<String, String> {
         private static final long serialVersionUID = 1L;
+        private static final Map<String, Long> WATERMARKS = new ConcurrentHashMap<>();
 
         private final String name;
 
-        IdlenessRecorder(String name) {
+        WatermarkRecorder(String name) {
             super(event -> event);
             this.name = name;
+        }
+
+        @Override
+        public void processWatermark(Watermark watermark) throws Exception {
+            super.processWatermark(watermark);
+            WATERMARKS.put(name, watermark.getTimestamp());
         }
 
         @Override
         public void processWatermarkStatus(WatermarkStatus status) throws Exception {
             super.processWatermarkStatus(status);
             if (status.isIdle()) {
-                new JobOutputCollector(name).map("");
+                new JobOutputCollector(name + " idle").map("");
             }
         }
     }
@@ -135,13 +144,25 @@ final class HandoverIT extends FlinkSourceTestBase {
             int subtasks,
             Configuration settings)
             throws Exception {
+        return start(source, strategy, subtasks, settings, UnaryOperator.identity());
+    }
+
+    private JobClient start(
+            HeadraceSourceBuilder<String> source,
+            WatermarkStrategy<String> strategy,
+            int subtasks,
+            Configuration settings,
+            UnaryOperator<DataStream<String>> otherInputs)
+            throws Exception {
         StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
         env.getConfig().setAutoWatermarkInterval(5);
         env.setBufferTimeout(1).setParallelism(subtasks);
-        env.fromSource(source.build(), strategy, "source")
-                .uid("source")
+        otherInputs
+                .apply(env.fromSource(source.build(), strategy, "source").uid("source"))
                 .map(new SubtaskRecorder(scope))
                 .global()
+                .transform("watermarks", Types.STRING, new WatermarkRecorder(scope))
+                .setParallelism(1)
                 .process(new Probe(scope))
                 .setParallelism(1)
                 .sinkTo(new DiscardingSink<>())
@@ -161,7 +182,7 @@ final class HandoverIT extends FlinkSourceTestBase {
     }
 
     private long watermark() {
-        return Probe.WATERMARKS.getOrDefault(scope, Long.MIN_VALUE);
+        return WatermarkRecorder.WATERMARKS.getOrDefault(scope, Long.MIN_VALUE);
     }
 
     /** Returns the keys whose position is in a range. */
@@ -423,18 +444,11 @@ final class HandoverIT extends FlinkSourceTestBase {
         StreamName quiet = createStream("quiet", 1);
         write(busy, "0/101");
         write(quiet, "1/101");
-        String failures = scope + " failures";
-        WatermarkStrategy<String> failing = inOrder().withTimestampAssigner((event, none) -> {
-            if (timeOf(event) == 102 && JobOutputCollector.records(failures).isEmpty()) {
-                new JobOutputCollector(failures).map(event);
-                throw new IllegalStateException("injected failure");
-            }
-            return timeOf(event);
-        });
         try (ConnectorLogCapture log = new ConnectorLogCapture()) {
             JobClient job = start(
                     source(busy).streams(busy.toString(), quiet.toString()),
-                    failing.withIdleness(IDLE_TIMEOUT)
+                    failingOnceAt(102)
+                            .withIdleness(IDLE_TIMEOUT)
                             .withWatermarkAlignment("group", Duration.ofMillis(3), Duration.ofMillis(10)),
                     2,
                     settings(""));
@@ -455,6 +469,50 @@ final class HandoverIT extends FlinkSourceTestBase {
         }
     }
 
+    /** Flink's coordinator would send the limit to a task that is restored as finished, which fails. */
+    @Test
+    void restartsAfterAlignedSourceHasFinished(@InjectMiniCluster MiniCluster cluster) throws Exception {
+        StreamName bounded = createStream("bounded", 1);
+        StreamName live = createStream("live", 1);
+        write(bounded, "1/1");
+        WatermarkStrategy<String> aligned =
+                inOrder().withWatermarkAlignment("group", Duration.ofDays(1), Duration.ofMillis(1));
+        JobClient job = start(
+                source(live),
+                failingOnceAt(3),
+                1,
+                settings(""),
+                events -> events.union(events.getExecutionEnvironment()
+                        .fromSource(
+                                source(bounded)
+                                        .boundedBy(StoppingPosition.latest())
+                                        .build(),
+                                aligned,
+                                "bounded")));
+        write(live, "0/2");
+        eventually(() -> watermark() == 1);
+        eventually(() -> cluster.getArchivedExecutionGraph(job.getJobID()).join().getAllVertices().values().stream()
+                .anyMatch(vertex -> vertex.getAggregateState() == ExecutionState.FINISHED));
+        checkpoint(cluster, job);
+
+        write(live, "0/3");
+
+        eventually(() -> JobOutputCollector.records(scope).contains("0/3"));
+        savepoint(job);
+        assertThat(job.getJobStatus().join()).isEqualTo(JobStatus.RUNNING);
+    }
+
+    private WatermarkStrategy<String> failingOnceAt(long time) {
+        String failures = scope + " failures";
+        return inOrder().withTimestampAssigner((event, none) -> {
+            if (timeOf(event) == time && JobOutputCollector.records(failures).isEmpty()) {
+                new JobOutputCollector(failures).map(event);
+                throw new IllegalStateException("injected failure");
+            }
+            return timeOf(event);
+        });
+    }
+
     /** Flink discards the final watermark of an idle subtask. */
     @ParameterizedTest(name = "sealed {0}")
     @ValueSource(booleans = {false, true})
@@ -470,7 +528,7 @@ final class HandoverIT extends FlinkSourceTestBase {
                         isSealed ? inOrder() : inOrder().withIdleness(Duration.ofMillis(100)),
                         "source")
                 .global()
-                .transform("idleness", Types.STRING, new IdlenessRecorder(scope + " idle"))
+                .transform("watermarks", Types.STRING, new WatermarkRecorder(scope))
                 .setParallelism(1)
                 .windowAll(TumblingEventTimeWindows.of(Duration.ofDays(1)))
                 .reduce((first, second) -> first)
@@ -584,7 +642,7 @@ final class HandoverIT extends FlinkSourceTestBase {
                         return watermark() >= last;
                     });
                     savepoint = stop(job);
-                    Probe.WATERMARKS.remove(scope);
+                    WatermarkRecorder.WATERMARKS.remove(scope);
                 }
             }
         }

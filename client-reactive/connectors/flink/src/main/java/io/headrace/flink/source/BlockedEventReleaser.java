@@ -28,9 +28,8 @@ final class BlockedEventReleaser {
 
     void onRegistered(int subtask) {
         try {
-            Object gateways = JobInspector.read(context, "subtaskGateways");
-            Method getter = gateways.getClass().getDeclaredMethod("getOnlyGatewayAndCheckReady", int.class);
-            getter.setAccessible(true);
+            Object gateways = FlinkInternals.read(context, "subtaskGateways");
+            Method getter = FlinkInternals.method(gateways, "getOnlyGatewayAndCheckReady", int.class);
             releases.put(subtask, releaseOf(getter.invoke(gateways, subtask)));
         } catch (ReflectiveOperationException | RuntimeException e) {
             warn(e);
@@ -46,9 +45,8 @@ final class BlockedEventReleaser {
 
     /** Returns an action that opens a subtask's gateway, on the JobManager's main thread. The events then fail to be delivered. */
     static Runnable releaseOf(Object gateway) throws ReflectiveOperationException {
-        Executor mainThread = (Executor) JobInspector.read(gateway, "mainThreadExecutor");
-        Method open = gateway.getClass().getDeclaredMethod("openGatewayAndUnmarkAllCheckpoint");
-        open.setAccessible(true);
+        Executor mainThread = (Executor) FlinkInternals.read(gateway, "mainThreadExecutor");
+        Method open = FlinkInternals.method(gateway, "openGatewayAndUnmarkAllCheckpoint");
         return () -> mainThread.execute(() -> {
             try {
                 open.invoke(gateway);

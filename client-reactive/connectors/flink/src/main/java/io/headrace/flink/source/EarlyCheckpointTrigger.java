@@ -26,7 +26,7 @@ final class EarlyCheckpointTrigger {
     EarlyCheckpointTrigger(SplitEnumeratorContext<?> context) {
         try {
             CheckpointCoordinator found =
-                    JobInspector.coordinatorContext(context).getCheckpointCoordinator();
+                    FlinkInternals.coordinatorContext(context).getCheckpointCoordinator();
             isCheckpointingDisabled = found == null || !found.isPeriodicCheckpointingConfigured();
             coordinator = isCheckpointingDisabled ? null : found;
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {

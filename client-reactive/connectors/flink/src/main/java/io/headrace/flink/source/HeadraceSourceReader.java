@@ -132,7 +132,6 @@ public final class HeadraceSourceReader<T>
     public InputStatus pollNext(ReaderOutput<T> currentOutput) throws Exception {
         if (outputs == null) {
             outputs = new SplitOutputs<>(currentOutput, this::saveFinalWatermark);
-            outputs.resetAlignment();
             outputs.onDrain(this::stayActiveUntilEnd);
         }
         holds.check(open.values(), outputs);

@@ -1,9 +1,9 @@
 /* Licensed under the Apache License, Version 2.0. See LICENSE at the top of this repository. */
 package io.headrace.flink.source;
 
+import static io.headrace.flink.source.FlinkInternals.read;
+
 import io.headrace.flink.source.HandoverPolicy.KeyOrder;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -76,14 +76,6 @@ final class JobInspector {
 
     private JobInspector() {}
 
-    /** Returns the coordinator context of a started enumerator. */
-    static OperatorCoordinator.Context coordinatorContext(SplitEnumeratorContext<?> context)
-            throws ReflectiveOperationException {
-        Method getter = context.getClass().getDeclaredMethod("getCoordinatorContext");
-        getter.setAccessible(true);
-        return (OperatorCoordinator.Context) getter.invoke(context);
-    }
-
     /**
      * Chooses the policy of a started enumerator, and logs how it limits the use of subtasks.
      *
@@ -136,7 +128,7 @@ final class JobInspector {
 
     private static JobProperties inspect(SplitEnumeratorContext<?> context, SourceSettings settings) {
         try {
-            OperatorCoordinator.Context job = coordinatorContext(context);
+            OperatorCoordinator.Context job = FlinkInternals.coordinatorContext(context);
             CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
             return checkpoints == null
                     ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false, false, BATCH_SORT)
@@ -155,10 +147,9 @@ final class JobInspector {
             throws ReflectiveOperationException {
         ClassLoader loader = job.getUserCodeClassloader();
         Object plans = read(checkpoints, "checkpointPlanCalculator");
-        List<JobVertex> vertices = ((List<?>) read(plans, "jobVerticesInTopologyOrder"))
-                .stream()
-                        .map(vertex -> ((ExecutionJobVertex) vertex).getJobVertex())
-                        .toList();
+        List<JobVertex> vertices = FlinkInternals.vertices(checkpoints).stream()
+                .map(ExecutionJobVertex::getJobVertex)
+                .toList();
         List<JobVertex> upstream = vertices.stream()
                 .filter(vertex -> vertex.getOperatorIDs().stream()
                         .anyMatch(ids -> ids.getGeneratedOperatorID().equals(job.getOperatorId())))
@@ -274,12 +265,5 @@ final class JobInspector {
     private static Stream<StreamConfig> operators(JobVertex vertex, ClassLoader loader) {
         return new StreamConfig(vertex.getConfiguration())
                 .getTransitiveChainedTaskConfigsWithSelf(loader).values().stream();
-    }
-
-    /** Reads a private field of one of Flink's objects. */
-    static Object read(Object owner, String name) throws ReflectiveOperationException {
-        Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
     }
 }

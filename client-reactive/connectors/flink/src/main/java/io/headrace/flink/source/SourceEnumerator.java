@@ -418,6 +418,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
     @Override
     public void addSplitsBack(List<SegmentSplit> splits, int subtask) {
         blockedEvents.onReset(subtask);
+        AlignmentResetter.onReset(context, subtask);
         ledger.reset(subtask, splits);
         unresolved.values().removeIf(holder -> holder == subtask);
         holds.remove(subtask);

@@ -9,14 +9,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.flink.api.common.eventtime.Watermark;
-import org.apache.flink.api.common.eventtime.WatermarkAlignmentParams;
 import org.apache.flink.api.common.eventtime.WatermarkOutput;
 import org.apache.flink.api.common.eventtime.WatermarkOutputMultiplexer;
 import org.apache.flink.api.common.eventtime.WatermarksWithIdleness;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceOutput;
-import org.apache.flink.runtime.operators.coordination.OperatorEventGateway;
-import org.apache.flink.runtime.source.event.ReportedWatermarkEvent;
 import org.apache.flink.runtime.util.EnvironmentInformation;
 import org.apache.flink.streaming.api.operators.source.NoOpTimestampsAndWatermarks;
 import org.apache.flink.streaming.api.operators.source.SourceOutputWithWatermarks;
@@ -115,18 +112,6 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
 
     private Object sourceOperator() {
         return read(read(output, "splitLocalOutputs"), "watermarkUpdateListener");
-    }
-
-    /**
-     * Excludes the subtask from watermark alignment until it reports a watermark. Flink would keep that of an earlier attempt, and
-     * pause the other subtasks for as long as this one has no events.
-     */
-    void resetAlignment() {
-        if (multiplexer != null
-                && ((WatermarkAlignmentParams) read(sourceOperator(), "watermarkAlignmentParams")).isEnabled()) {
-            ((OperatorEventGateway) read(sourceOperator(), "operatorEventGateway"))
-                    .sendEventToCoordinator(new ReportedWatermarkEvent(Long.MAX_VALUE));
-        }
     }
 
     /** Runs an action on the task thread if the job is drained, before Flink emits the final watermark. */
