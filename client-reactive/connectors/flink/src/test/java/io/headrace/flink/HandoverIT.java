@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 import org.apache.flink.api.common.JobStatus;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
+import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
@@ -168,6 +169,27 @@ final class HandoverIT extends FlinkSourceTestBase {
                 .sinkTo(new DiscardingSink<>())
                 .setParallelism(1);
         return start(env);
+    }
+
+    /** Adds an input that finishes without events. */
+    private static DataStream<String> withFinishedInput(DataStream<String> events) {
+        return events.union(events.getExecutionEnvironment()
+                .fromData("")
+                .uid("finished")
+                .filter(event -> false)
+                .uid("dropped")
+                .setParallelism(1));
+    }
+
+    /** Adds an input without events whose watermark is far ahead in every subtask. */
+    private DataStream<String> withInputAhead(DataStream<String> events) {
+        StreamName ahead = createWithoutHistory("ahead", events.getParallelism());
+        client.writer(ahead, Serializers.utf8())
+                .writeAll(Flowable.range(0, KEYS).map(key -> key + "/1000000"), event -> event.split("/", -1)[0])
+                .blockingAwait();
+        return events.union(events.getExecutionEnvironment()
+                .fromSource(source(ahead).build(), inOrder(), "ahead")
+                .filter(event -> false));
     }
 
     private void assertNoneLate() {
@@ -513,6 +535,80 @@ final class HandoverIT extends FlinkSourceTestBase {
         });
     }
 
+    /** Flink would follow the final watermark of the finished input. */
+    @Test
+    void keepsEventTimeBesideFinishedInputUntilStreamsAreSealed() throws Exception {
+        StreamName early = createStream("early", 1);
+        StreamName late = createStream("late", 1);
+        write(late, "0/10");
+        start(
+                source(early).streams(early.toString(), late.toString()),
+                inOrder().withIdleness(Duration.ofMillis(100)),
+                2,
+                settings(""),
+                HandoverIT::withFinishedInput);
+        // Needs the other segment to be idle.
+        eventually(() -> watermark() >= 9);
+
+        write(early, "1/20");
+
+        eventually(() -> JobOutputCollector.records(scope).size() == 2);
+        assertNoneLate();
+        admin.sealStream(early).andThen(admin.sealStream(late)).blockingAwait();
+        eventually(() -> watermark() == Long.MAX_VALUE);
+    }
+
+    @Test
+    void keepsEventTimeBesideFinishedInputUntilPatternMatches() throws Exception {
+        JobClient job = start(
+                HeadraceSource.<String>builder()
+                        .controller(server.controller())
+                        .streamPattern(scope + "/.*")
+                        .discoveryInterval(Duration.ofMillis(100))
+                        .deserializer(new SimpleStringSchema()),
+                inOrder(),
+                1,
+                settings(""),
+                HandoverIT::withFinishedInput);
+        savepoint(job);
+
+        write(createStream("a", 1), "0/10");
+
+        eventually(() -> watermark() >= 9 && JobOutputCollector.records(scope).size() == 1);
+        assertNoneLate();
+    }
+
+    /** While a subtask is idle, its next operator follows the other input, and cannot return to the source's time. */
+    @ParameterizedTest(name = "finished {0}")
+    @ValueSource(booleans = {false, true})
+    void emitsNoLateEventsAfterSplitIfSubtasksMeetOtherInput(boolean isFinished) throws Exception {
+        StreamName stream = createStream("a", 1);
+        JobClient job = start(
+                source(stream),
+                inOrder(),
+                2,
+                settings(""),
+                isFinished ? HandoverIT::withFinishedInput : this::withInputAhead);
+        written = 1;
+        step(stream, keysIn(0, 1), keysIn(0, 1));
+        eventually(() -> watermark() == 0);
+        scale(stream, 2);
+
+        // Each successor falls behind the other once.
+        List<Integer> low = keysIn(0, 0.5);
+        List<Integer> high = keysIn(0.5, 1);
+        for (Map.Entry<Integer, List<Integer>> events :
+                List.of(Map.entry(20, low), Map.entry(10, high), Map.entry(40, high), Map.entry(30, low))) {
+            written = events.getKey();
+            step(stream, events.getValue(), events.getValue());
+            savepoint(job);
+        }
+
+        eventually(() -> watermark() >= 29);
+        assertNoneLate();
+        assertThat(subtasksSince(10)).hasSize(2);
+    }
+
     /** Flink discards the final watermark of an idle subtask. */
     @ParameterizedTest(name = "sealed {0}")
     @ValueSource(booleans = {false, true})
@@ -607,12 +703,15 @@ final class HandoverIT extends FlinkSourceTestBase {
         // Without idleness, every segment needs events.
         double coldBelow = hasIdleness ? 0.3 : 0;
         List<Integer> keys = keysIn(coldBelow, 1);
+        UnaryOperator<DataStream<String>> inputs =
+                random.nextBoolean() ? HandoverIT::withFinishedInput : UnaryOperator.identity();
         String savepoint = "";
         try (ConnectorLogCapture log = new ConnectorLogCapture()) {
             for (int run = 0; run < (isBounded ? 1 : 2); run++) {
                 Configuration settings = settings(savepoint).set(CheckpointingOptions.ENABLE_UNALIGNED, isUnaligned);
-                JobClient job =
-                        isBounded ? null : start(source(stream).keyOrder(!isUnaligned), strategy, 4 - run, settings);
+                JobClient job = isBounded
+                        ? null
+                        : start(source(stream).keyOrder(!isUnaligned), strategy, 4 - run, settings, inputs);
                 for (int round = 0; round < TestTier.size(4, 12) * (isBounded ? 2 : 1); round++) {
                     step(stream, keys, isBounded ? List.of() : keys);
                     List<StreamSegment> sealed = scaleRandomly(stream, random);
@@ -632,7 +731,8 @@ final class HandoverIT extends FlinkSourceTestBase {
                                     source(stream).keyOrder(!isUnaligned).boundedBy(StoppingPosition.latest()),
                                     strategy,
                                     4,
-                                    settings)
+                                    settings,
+                                    inputs)
                             .getJobExecutionResult()
                             .get(HANG_SECONDS, TimeUnit.SECONDS);
                 } else {

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests jobs in which no checkpoint can keep a merged segment's events from overtaking those of its predecessors. */
 final class KeyOrderIT extends FlinkSourceTestBase {
@@ -76,8 +75,6 @@ final class KeyOrderIT extends FlinkSourceTestBase {
         WATERMARK_OPERATOR(events -> byKey(assignWatermarks(events))),
         REBALANCE(DataStream::rebalance),
         BATCH(KeyOrderIT::byKey),
-        BOUNDED_INPUT(
-                events -> byKey(events.union(events.getExecutionEnvironment().fromData("other/0")))),
         UNALIGNED(KeyOrderIT::byKey),
         ASYNC(events -> byKey(ordered(events))),
         ASYNC_IN_NEXT_TASK(events -> byKey(ordered(events.map(event -> event).disableChaining()))),
@@ -221,18 +218,6 @@ final class KeyOrderIT extends FlinkSourceTestBase {
             awaitEnd(start(job, source(stream).boundedBy(StoppingPosition.latest()), 1));
 
             assertThat(log.text()).contains(warning);
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void warnsAboutBoundedSourceBesideUnboundedOne(boolean isBounded) throws Exception {
-        HeadraceSourceBuilder<String> source = source(createWithEvents("a", 1));
-        try (ConnectorLogCapture log = new ConnectorLogCapture()) {
-            start(Job.BOUNDED_INPUT, isBounded ? source.boundedBy(StoppingPosition.latest()) : source, 1);
-            eventually(() -> !subtasks(scope).isEmpty());
-
-            assertThat(log.text().contains("bounded and unbounded sources")).isEqualTo(!isBounded);
         }
     }
 

@@ -6,6 +6,7 @@ import static io.headrace.flink.source.LedgerEntry.NO_READER;
 import static io.headrace.flink.source.SegmentLedger.ANY_READER;
 
 import io.headrace.codecs.name.SegmentName;
+import io.headrace.flink.source.HandoverPolicy.Idleness;
 import io.headrace.flink.source.LedgerEntry.Phase;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Flink ignores the hold of rule 1 if all predecessors were idle. If their successor has to wait, all readers therefore hold
  *       back their watermarks until a checkpoint covers the events that were written to it meanwhile ({@link BacklogHold}).
  *       This also keeps a reader that was idle from catching up. Rules 2 and 4 treat its segments as idle until a checkpoint after the hold.
+ *   <li>While the job's {@link Idleness} allows no reader to become idle, all of them follow the slowest active segment. If there is none, they
+ *       advance to the highest watermark, as Flink does once all inputs are idle.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -331,14 +334,16 @@ final class HandoverPlanner {
                 });
             }
         });
-        Set<Integer> unflushed = unflushedReaders(willFlush);
+        boolean isIdlenessAllowed = isIdlenessAllowed();
+        Set<Integer> following = isIdlenessAllowed ? unflushedReaders(willFlush) : ledger.readers();
         OptionalLong backlog = backlogHolds().mapToLong(BacklogHold::millis).min();
         isHoldingForBacklog = backlog.isPresent();
-        if (!unflushed.isEmpty() || isHoldingForBacklog) {
+        if (!following.isEmpty() || isHoldingForBacklog) {
             // A hold raises the watermark of a reader without active segments, which must not pass the job's. If all
             // segments are idle, the readers follow the backlog, or alignment could keep one of them paused.
-            long slowest = lowestWatermark(entry -> !entry.isIdle).orElse(backlog.orElse(Long.MIN_VALUE));
-            unflushed.forEach(reader -> limits.putIfAbsent(reader, slowest));
+            long slowest = lowestWatermark(entry -> !entry.isIdle)
+                    .orElse(backlog.orElse(isIdlenessAllowed ? Long.MIN_VALUE : highestWatermark()));
+            following.forEach(reader -> limits.putIfAbsent(reader, slowest));
             backlog.ifPresent(millis ->
                     readersNotJoining().forEach(reader -> limits.merge(reader, Math.min(millis, slowest), Math::min)));
         }
@@ -353,6 +358,20 @@ final class HandoverPlanner {
             }
         }
         return holds;
+    }
+
+    /** Returns whether rule 5 allows a reader to become idle. */
+    private boolean isIdlenessAllowed() {
+        return switch (ledger.policy().idleness()) {
+            case PER_SUBTASK -> true;
+            case PER_SOURCE -> entries.values().stream().allMatch(entry -> entry.isIdle || entry.isResolved());
+            case AT_END -> ledger.isDone();
+            case NEVER -> false;
+        };
+    }
+
+    private long highestWatermark() {
+        return readerWatermarks.values().stream().reduce(Long.MIN_VALUE, Math::max);
     }
 
     /** Returns the readers to which rules 1 and 2 apply for an unassigned segment. */
@@ -405,7 +424,8 @@ final class HandoverPlanner {
 
     /** Returns the streams whose segments a hold follows, and for which {@link #onReport} is therefore needed. */
     Set<String> followedStreams(boolean willFlush) {
-        boolean followsAll = !unflushedReaders(willFlush).isEmpty()
+        boolean followsAll = ledger.policy().idleness() != Idleness.PER_SUBTASK
+                || !unflushedReaders(willFlush).isEmpty()
                 || backlogHolds().findAny().isPresent();
         return entries.values().stream()
                 .filter(entry -> entry.phase == Phase.UNASSIGNED

@@ -8,10 +8,10 @@ package io.headrace.flink.source;
  * @param buffersEvents whether an operator keeps a subtask's last events until the next watermark or checkpoint, even if the
  *     subtask becomes idle
  */
-record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents) {
+record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents, Idleness idleness) {
 
     HandoverPolicy(KeyOrder keyOrder, boolean mayMove) {
-        this(keyOrder, mayMove, false);
+        this(keyOrder, mayMove, false, Idleness.PER_SUBTASK);
     }
 
     /** How the source keeps a successor's events from overtaking those of its predecessors. */
@@ -22,5 +22,20 @@ record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents)
         BY_SUBTASK,
         /** The job does not need the order. */
         NONE
+    }
+
+    /**
+     * When a subtask without active segments may become idle. The next operator then follows its other inputs, and its watermark
+     * cannot return to that of the source.
+     */
+    enum Idleness {
+        /** At any time. The other subtasks hold back every operator that this one feeds. */
+        PER_SUBTASK,
+        /** Only with all other subtasks, because it meets another input before it meets them. */
+        PER_SOURCE,
+        /** Only once all streams have ended, because the source meets an input that can finish, whose final watermark ends event time. */
+        AT_END,
+        /** Like {@link #AT_END}, for a source that can always discover another stream. */
+        NEVER
     }
 }

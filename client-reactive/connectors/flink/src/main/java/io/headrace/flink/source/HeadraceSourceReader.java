@@ -132,7 +132,7 @@ public final class HeadraceSourceReader<T>
     public InputStatus pollNext(ReaderOutput<T> currentOutput) throws Exception {
         if (outputs == null) {
             outputs = new SplitOutputs<>(currentOutput, this::saveFinalWatermark);
-            outputs.onDrain(this::stayActiveUntilEnd);
+            outputs.onStop(this::onStop);
         }
         holds.check(open.values(), outputs);
         InputStatus status = super.pollNext(outputs);
@@ -201,6 +201,14 @@ public final class HeadraceSourceReader<T>
     private void applyHolds() {
         if (outputs != null) {
             holds.applyTo(outputs);
+        }
+    }
+
+    private void onStop(boolean isDrained) {
+        // If this waited for close(), a request that is already in flight could find the task finished.
+        context.sendSourceEventToCoordinator(new SubtaskClosing());
+        if (isDrained) {
+            stayActiveUntilEnd();
         }
     }
 

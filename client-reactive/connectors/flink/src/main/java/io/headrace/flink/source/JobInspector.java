@@ -3,10 +3,14 @@ package io.headrace.flink.source;
 
 import static io.headrace.flink.source.FlinkInternals.read;
 
+import io.headrace.flink.source.HandoverPolicy.Idleness;
 import io.headrace.flink.source.HandoverPolicy.KeyOrder;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.flink.api.connector.source.Boundedness;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
 import org.apache.flink.runtime.checkpoint.CheckpointCoordinator;
 import org.apache.flink.runtime.execution.SuppressRestartsException;
@@ -18,6 +22,7 @@ import org.apache.flink.streaming.api.datastream.AsyncDataStream;
 import org.apache.flink.streaming.api.graph.NonChainedOutput;
 import org.apache.flink.streaming.api.graph.StreamConfig;
 import org.apache.flink.streaming.api.operators.SourceOperatorFactory;
+import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
 import org.apache.flink.streaming.api.operators.async.AsyncWaitOperatorFactory;
 import org.apache.flink.streaming.runtime.partitioner.RebalancePartitioner;
 import org.apache.flink.streaming.runtime.partitioner.RescalePartitioner;
@@ -66,11 +71,16 @@ final class JobInspector {
             boolean hasCheckpoints,
             boolean buffersEvents,
             boolean assignsWatermarks,
-            @Nullable String reordering) {
+            @Nullable String reordering,
+            Idleness idleness) {
 
         static JobProperties withoutCheckpoints(
-                String reason, boolean buffersEvents, boolean assignsWatermarks, @Nullable String reordering) {
-            return new JobProperties(reason, reason, false, buffersEvents, assignsWatermarks, reordering);
+                String reason,
+                boolean buffersEvents,
+                boolean assignsWatermarks,
+                @Nullable String reordering,
+                Idleness idleness) {
+            return new JobProperties(reason, reason, false, buffersEvents, assignsWatermarks, reordering, idleness);
         }
     }
 
@@ -115,7 +125,7 @@ final class JobInspector {
                         job.orderObstacle(),
                         OPT_OUT);
             }
-            return new HandoverPolicy(KeyOrder.BY_SUBTASK, false, job.buffersEvents());
+            return new HandoverPolicy(KeyOrder.BY_SUBTASK, false, job.buffersEvents(), job.idleness());
         }
         if (isParallel && job.moveObstacle() != null) {
             LOG.warn("The successors of a segment stay with its subtask, because {}", job.moveObstacle());
@@ -123,7 +133,8 @@ final class JobInspector {
         return new HandoverPolicy(
                 settings.keyOrder() ? KeyOrder.BY_CHECKPOINT : KeyOrder.NONE,
                 job.moveObstacle() == null,
-                job.buffersEvents());
+                job.buffersEvents(),
+                job.idleness());
     }
 
     private static JobProperties inspect(SplitEnumeratorContext<?> context, SourceSettings settings) {
@@ -131,14 +142,16 @@ final class JobInspector {
             OperatorCoordinator.Context job = FlinkInternals.coordinatorContext(context);
             CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
             return checkpoints == null
-                    ? JobProperties.withoutCheckpoints("batch mode has no checkpoints", false, false, BATCH_SORT)
+                    ? JobProperties.withoutCheckpoints(
+                            "batch mode has no checkpoints", false, false, BATCH_SORT, Idleness.PER_SUBTASK)
                     : inspectStreamingJob(job, checkpoints, settings);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             return JobProperties.withoutCheckpoints(
                     "the job cannot be inspected (" + e + "); use a connector release that supports this Flink version",
                     true,
                     false,
-                    null);
+                    null,
+                    Idleness.NEVER);
         }
     }
 
@@ -150,13 +163,13 @@ final class JobInspector {
         List<JobVertex> vertices = FlinkInternals.vertices(checkpoints).stream()
                 .map(ExecutionJobVertex::getJobVertex)
                 .toList();
-        List<JobVertex> upstream = vertices.stream()
+        JobVertex source = vertices.stream()
                 .filter(vertex -> vertex.getOperatorIDs().stream()
                         .anyMatch(ids -> ids.getGeneratedOperatorID().equals(job.getOperatorId())))
                 .findFirst()
-                .map(source -> untilExchange(source).toList())
                 .orElseThrow();
-        warnOfMixedBoundedness(vertices, loader);
+        List<JobVertex> upstream = untilExchange(source).toList();
+        Idleness idleness = chooseIdleness(job, vertices, upstream, settings);
         boolean buffersEvents = upstream.stream()
                 .flatMap(vertex -> operators(vertex, loader))
                 .anyMatch(operator -> String.valueOf(operator.getOperatorName()).contains(LOCAL_WINDOW_AGGREGATE));
@@ -164,7 +177,11 @@ final class JobInspector {
         String reordering = upstream.stream().anyMatch(vertex -> ignoresKeys(vertex, loader)) ? ROUND_ROBIN : null;
         if (!checkpoints.isPeriodicCheckpointingConfigured()) {
             return JobProperties.withoutCheckpoints(
-                    "the job takes no checkpoints; enable checkpointing", buffersEvents, assignsWatermarks, reordering);
+                    "the job takes no checkpoints; enable checkpointing",
+                    buffersEvents,
+                    assignsWatermarks,
+                    reordering,
+                    idleness);
         }
         if (settings.end() != null && !(Boolean) read(plans, "allowCheckpointsAfterTasksFinished")) {
             return JobProperties.withoutCheckpoints(
@@ -172,7 +189,8 @@ final class JobInspector {
                             + " enable execution.checkpointing.checkpoints-after-tasks-finish",
                     buffersEvents,
                     assignsWatermarks,
-                    reordering);
+                    reordering,
+                    idleness);
         }
         boolean isUnaligned = (Boolean) read(checkpoints, "unalignedCheckpointsEnabled");
         String moveObstacle = null;
@@ -188,25 +206,81 @@ final class JobInspector {
                 true,
                 buffersEvents,
                 assignsWatermarks,
-                reordering);
+                reordering,
+                idleness);
     }
 
-    /** Flink has these faults with any source. */
-    private static void warnOfMixedBoundedness(List<JobVertex> vertices, ClassLoader loader) {
-        long kinds = vertices.stream()
-                .flatMap(vertex -> operators(vertex, loader))
-                .filter(operator -> SourceOperatorFactory.class.equals(operator.getStreamOperatorFactoryClass(loader)))
-                .map(operator -> operator.<SourceOperatorFactory<?>>getStreamOperatorFactory(loader)
-                        .getBoundedness())
-                .distinct()
-                .count();
-        if (kinds > 1) {
-            LOG.warn(
-                    "The job has bounded and unbounded sources. Once a bounded input of an operator has finished and the"
-                            + " others are idle, Flink treats all later events as late, and an aligned bounded source can keep"
-                            + " the job from restarting; use neither idleness nor alignment with such inputs, or seal the bounded"
-                            + " source's streams and read them without a stopping position");
+    private static Idleness chooseIdleness(
+            OperatorCoordinator.Context job,
+            List<JobVertex> vertices,
+            List<JobVertex> upstream,
+            SourceSettings settings) {
+        ClassLoader loader = job.getUserCodeClassloader();
+        Optional<String> finishing = meetingVertices(upstream.get(0), vertices).stream()
+                .flatMap(vertex -> sources(vertex, loader))
+                .filter(source -> !source.getOperatorID().equals(job.getOperatorId()) && mayFinish(source, loader))
+                .map(StreamConfig::getOperatorName)
+                .findFirst();
+        if (finishing.isEmpty()) {
+            return job.currentParallelism() > 1 && upstream.stream().anyMatch(vertex -> hasFanIn(vertex, loader))
+                    ? Idleness.PER_SOURCE
+                    : Idleness.PER_SUBTASK;
         }
+        if (settings.end() != null) {
+            return Idleness.AT_END;
+        }
+        LOG.warn(
+                "The source holds back event time even if all its segments are idle, because it meets '{}', which can finish."
+                        + " Flink would then treat all later events as late. To let the source become idle, make that input unbounded",
+                finishing.get());
+        return settings.streams().isEmpty() ? Idleness.NEVER : Idleness.AT_END;
+    }
+
+    /**
+     * Returns the vertices that feed an operator which the source also feeds.
+     *
+     * @param vertices all vertices, in topological order
+     */
+    private static Set<JobVertex> meetingVertices(JobVertex source, List<JobVertex> vertices) {
+        Set<JobVertex> found = new LinkedHashSet<>(Set.of(source));
+        for (JobVertex vertex : vertices) {
+            if (producers(vertex).anyMatch(found::contains)) {
+                found.add(vertex);
+            }
+        }
+        for (int i = vertices.size() - 1; i >= 0; i--) {
+            if (found.contains(vertices.get(i))) {
+                producers(vertices.get(i)).forEach(found::add);
+            }
+        }
+        return found;
+    }
+
+    private static Stream<JobVertex> producers(JobVertex vertex) {
+        return vertex.getInputs().stream().map(edge -> edge.getSource().getProducer());
+    }
+
+    /** Returns the sources of a task. One with several inputs can have some of them in its chain. */
+    private static Stream<StreamConfig> sources(JobVertex vertex, ClassLoader loader) {
+        List<StreamConfig> sources = operators(vertex, loader)
+                .filter(operator -> SourceOperatorFactory.class.equals(operator.getStreamOperatorFactoryClass(loader)))
+                .toList();
+        return sources.isEmpty() && vertex.isInputVertex()
+                ? Stream.of(new StreamConfig(vertex.getConfiguration()))
+                : sources.stream();
+    }
+
+    /** The job graph does not say whether a legacy source function, such as that of SQL's {@code VALUES}, is bounded. */
+    private static boolean mayFinish(StreamConfig source, ClassLoader loader) {
+        StreamOperatorFactory<?> factory = source.getStreamOperatorFactory(loader);
+        return !(factory instanceof SourceOperatorFactory<?> declared)
+                || declared.getBoundedness() == Boundedness.BOUNDED;
+    }
+
+    /** Returns whether a subtask of a vertex has several inputs. */
+    private static boolean hasFanIn(JobVertex vertex, ClassLoader loader) {
+        return vertex.getInputs().size() + sources(vertex, loader).count() > 1
+                || producers(vertex).anyMatch(producer -> producer.getParallelism() > vertex.getParallelism());
     }
 
     /** Returns the tasks that an event passes before it meets the events of all other subtasks. */

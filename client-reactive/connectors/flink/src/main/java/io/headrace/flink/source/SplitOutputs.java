@@ -114,15 +114,15 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
         return read(read(output, "splitLocalOutputs"), "watermarkUpdateListener");
     }
 
-    /** Runs an action on the task thread if the job is drained, before Flink emits the final watermark. */
-    void onDrain(Runnable action) {
+    /**
+     * Runs an action on the task thread when the job is stopped with a savepoint, before the barrier and any final watermark.
+     *
+     * @param action receives whether the job is drained
+     */
+    void onStop(Consumer<Boolean> action) {
         if (multiplexer != null) {
             var stopped = (CompletableFuture<?>) read(read(sourceOperator(), "availabilityHelper"), "forcedStopFuture");
-            var unused = stopped.thenRun(() -> {
-                if (operatingMode().equals("SOURCE_DRAINED")) {
-                    action.run();
-                }
-            });
+            var unused = stopped.thenRun(() -> action.accept(operatingMode().equals("SOURCE_DRAINED")));
         }
     }
 

@@ -4,8 +4,8 @@ package io.headrace.flink.source;
 import org.apache.flink.api.connector.source.SourceEvent;
 
 /**
- * Sent by a subtask that is closing, for example on stop-with-savepoint. Sending further events to that subtask would
- * fail the job.
+ * Sent by a subtask that is closing, or is about to because of a stop-with-savepoint. An event that arrives after the subtask
+ * has finished would fail the job.
  */
 record SubtaskClosing() implements SourceEvent {
     private static final long serialVersionUID = 1L;

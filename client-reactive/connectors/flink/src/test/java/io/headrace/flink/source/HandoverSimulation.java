@@ -3,6 +3,7 @@ package io.headrace.flink.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.headrace.flink.source.HandoverPolicy.Idleness;
 import io.headrace.flink.source.HandoverPolicy.KeyOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ import org.apache.flink.util.function.ThrowingRunnable;
  * written in time order while the stream scales, and every message, event and watermark can be delayed. Some keys have events
  * only while their segment waits for a checkpoint, so their segments become idle. In the end, either the stream is sealed, or all
  * its segments become idle while it still scales, and each then receives a last event from the distant future.
+ * In some jobs, each subtask first meets an input that is far ahead or has finished.
  */
 final class HandoverSimulation {
 
@@ -90,6 +92,11 @@ final class HandoverSimulation {
         /** The events that an operator in the subtask's chain keeps until their deadline, or until a barrier. */
         final List<Event> buffered = new ArrayList<>();
 
+        /** The inputs of the subtask's next operator. */
+        final StatusWatermarkValve inputs;
+
+        final Downstream next;
+
         WatermarkHold sent = WatermarkHold.NONE;
         WatermarkHold hold = WatermarkHold.NONE;
         long watermark = Long.MIN_VALUE;
@@ -99,6 +106,23 @@ final class HandoverSimulation {
 
         Reader(int index) {
             this.index = index;
+            Idleness idleness = ledger.policy().idleness();
+            inputs = new StatusWatermarkValve(idleness == Idleness.PER_SUBTASK ? 1 : 2);
+            next = new Downstream() {
+                @Override
+                public void emitWatermark(Watermark merged) throws Exception {
+                    valve.inputWatermark(merged, index, downstream);
+                }
+
+                @Override
+                public void emitWatermarkStatus(WatermarkStatus status) throws Exception {
+                    valve.inputWatermarkStatus(status, index, downstream);
+                }
+            };
+            if (idleness != Idleness.PER_SUBTASK) {
+                Watermark other = new Watermark(idleness == Idleness.PER_SOURCE ? DISTANT_TIME / 2 : Long.MAX_VALUE);
+                channel.add(() -> inputs.inputWatermark(other, 1, next));
+            }
         }
 
         void read() {
@@ -167,13 +191,13 @@ final class HandoverSimulation {
             if (isIdle != lowest.isEmpty()) {
                 isIdle = lowest.isEmpty();
                 WatermarkStatus status = isIdle ? WatermarkStatus.IDLE : WatermarkStatus.ACTIVE;
-                channel.add(() -> valve.inputWatermarkStatus(status, index, downstream));
+                channel.add(() -> inputs.inputWatermarkStatus(status, 0, next));
             }
             if (lowest.orElse(watermark) > watermark) {
                 watermark = lowest.getAsLong();
                 flush(watermark);
                 Watermark emitted = new Watermark(watermark);
-                channel.add(() -> valve.inputWatermark(emitted, index, downstream));
+                channel.add(() -> inputs.inputWatermark(emitted, 0, next));
             }
         }
     }
@@ -211,8 +235,9 @@ final class HandoverSimulation {
                 .collect(Collectors.toCollection(ArrayList::new));
         minPauseSteps = isMostlyIdle ? random.nextInt(4) * 300 : 0;
         order = random.nextInt(4) == 0 ? KeyOrder.values()[random.nextInt(3)] : KeyOrder.BY_CHECKPOINT;
-        ledger.setPolicy(
-                new HandoverPolicy(order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0, buffersEvents));
+        Idleness idleness = random.nextInt(3) == 0 ? Idleness.values()[1 + random.nextInt(3)] : Idleness.PER_SUBTASK;
+        ledger.setPolicy(new HandoverPolicy(
+                order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0, buffersEvents, idleness));
         int parallelism = (isMostlyIdle ? 5 : 2) + random.nextInt(4);
         valve = new StatusWatermarkValve(parallelism);
         int width = isMostlyIdle ? 1 : CELLS;
@@ -441,11 +466,11 @@ final class HandoverSimulation {
     }
 
     /** Keeps the merged watermark. */
-    private static final class Downstream implements PushingAsyncDataInput.DataOutput<Event> {
+    private static class Downstream implements PushingAsyncDataInput.DataOutput<Event> {
         long watermark = Long.MIN_VALUE;
 
         @Override
-        public void emitWatermark(Watermark merged) {
+        public void emitWatermark(Watermark merged) throws Exception {
             watermark = merged.getTimestamp();
         }
 
@@ -456,7 +481,7 @@ final class HandoverSimulation {
         public void emitRecord(StreamRecord<Event> record) {}
 
         @Override
-        public void emitWatermarkStatus(WatermarkStatus status) {}
+        public void emitWatermarkStatus(WatermarkStatus status) throws Exception {}
 
         @Override
         public void emitLatencyMarker(LatencyMarker marker) {}
