@@ -39,7 +39,7 @@ import org.apache.flink.util.UserCodeClassLoader;
  * }</pre>
  *
  * <p>Each segment is read by one subtask, so parallelism above the segment count has no benefit. The server stores no
- * job state. The deserializer runs on the task thread.
+ * job state. The deserializer runs on the task thread. The source cannot be part of a {@code HybridSource}.
  *
  * @param <T> the record type
  */

@@ -348,7 +348,10 @@ final class HandoverIT extends FlinkSourceTestBase {
     }
 
     private static void checkpoint(MiniCluster cluster, JobClient job) {
-        cluster.triggerCheckpoint(job.getJobID()).join();
+        // Fails while a task is finishing.
+        eventually(() -> cluster.triggerCheckpoint(job.getJobID())
+                .handle((path, failure) -> failure == null)
+                .join());
     }
 
     /** Waits until the subtasks have handled all earlier events from the enumerator. A savepoint ends no handover. */

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.headrace.client.StreamName;
 import io.headrace.connector.ConnectorLogCapture;
+import io.headrace.flink.source.SegmentSplit;
+import io.headrace.flink.source.SourceState;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -16,11 +18,20 @@ import java.util.stream.Collectors;
 import org.apache.flink.api.common.RuntimeExecutionMode;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.RichMapFunction;
+import org.apache.flink.api.common.typeinfo.Types;
+import org.apache.flink.api.connector.source.Boundedness;
+import org.apache.flink.api.connector.source.Source;
+import org.apache.flink.api.connector.source.SourceReader;
+import org.apache.flink.api.connector.source.SourceReaderContext;
+import org.apache.flink.api.connector.source.SplitEnumerator;
+import org.apache.flink.api.connector.source.SplitEnumeratorContext;
 import org.apache.flink.configuration.CheckpointingOptions;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.configuration.ExecutionOptions;
 import org.apache.flink.configuration.RestartStrategyOptions;
+import org.apache.flink.connector.base.source.hybrid.HybridSource;
 import org.apache.flink.core.execution.JobClient;
+import org.apache.flink.core.io.SimpleVersionedSerializer;
 import org.apache.flink.streaming.api.datastream.AsyncDataStream;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
@@ -31,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests jobs in which no checkpoint can keep a merged segment's events from overtaking those of its predecessors. */
 final class KeyOrderIT extends FlinkSourceTestBase {
@@ -66,6 +78,40 @@ final class KeyOrderIT extends FlinkSourceTestBase {
                 eventually(() -> subtasks(scope).size() >= awaited);
             }
             return event;
+        }
+    }
+
+    private record Wrapper(HeadraceSource<String> source) implements Source<String, SegmentSplit, SourceState> {
+        @Override
+        public Boundedness getBoundedness() {
+            return source.getBoundedness();
+        }
+
+        @Override
+        public SourceReader<String, SegmentSplit> createReader(SourceReaderContext context) throws Exception {
+            return source.createReader(context);
+        }
+
+        @Override
+        public SplitEnumerator<SegmentSplit, SourceState> createEnumerator(
+                SplitEnumeratorContext<SegmentSplit> context) {
+            return source.createEnumerator(context);
+        }
+
+        @Override
+        public SplitEnumerator<SegmentSplit, SourceState> restoreEnumerator(
+                SplitEnumeratorContext<SegmentSplit> context, SourceState state) {
+            return source.restoreEnumerator(context, state);
+        }
+
+        @Override
+        public SimpleVersionedSerializer<SegmentSplit> getSplitSerializer() {
+            return source.getSplitSerializer();
+        }
+
+        @Override
+        public SimpleVersionedSerializer<SourceState> getEnumeratorCheckpointSerializer() {
+            return source.getEnumeratorCheckpointSerializer();
         }
     }
 
@@ -195,6 +241,26 @@ final class KeyOrderIT extends FlinkSourceTestBase {
                 .rootCause()
                 .hasMessageContaining(job == Job.UNALIGNED ? "unaligned checkpoints" : "asynchronous operator")
                 .hasMessageContaining("keyOrder(false)");
+    }
+
+    /** Flink would restore the segments without telling the enumerator, which would then miss their successors. */
+    @ParameterizedTest(name = "hybrid {0}")
+    @ValueSource(booleans = {false, true})
+    void rejectsEnclosingSourceThatHidesRestoredSegments(boolean isHybrid) {
+        HeadraceSource<String> source = source(createWithEvents("a", 1))
+                .boundedBy(StoppingPosition.latest())
+                .build();
+        StreamExecutionEnvironment env = environment("");
+        env.fromSource(
+                        isHybrid ? HybridSource.builder(source).build() : new Wrapper(source),
+                        WatermarkStrategy.noWatermarks(),
+                        "source",
+                        Types.STRING)
+                .sinkTo(new DiscardingSink<>());
+
+        assertThatThrownBy(() -> awaitEnd(start(env)))
+                .rootCause()
+                .hasMessageContainingAll("part of another source", "union");
     }
 
     /** The operators of the subtasks without segments would never emit a watermark. */

@@ -5,12 +5,9 @@ import static io.headrace.flink.source.FlinkInternals.method;
 import static io.headrace.flink.source.FlinkInternals.read;
 
 import java.util.Map;
+import java.util.Optional;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
-import org.apache.flink.runtime.checkpoint.CheckpointCoordinator;
-import org.apache.flink.runtime.executiongraph.ExecutionJobVertex;
-import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
-import org.apache.flink.runtime.operators.coordination.OperatorCoordinatorHolder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,17 +24,9 @@ final class AlignmentResetter {
 
     static void onReset(SplitEnumeratorContext<?> context, int subtask) {
         try {
-            OperatorCoordinator.Context job = FlinkInternals.coordinatorContext(context);
-            CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
-            if (checkpoints == null) {
-                return; // batch mode has no watermarks
-            }
-            for (ExecutionJobVertex vertex : FlinkInternals.vertices(checkpoints)) {
-                for (OperatorCoordinatorHolder holder : vertex.getOperatorCoordinators()) {
-                    if (holder.operatorId().equals(job.getOperatorId())) {
-                        reset(read(holder.coordinator(), "coordinator"), context, subtask);
-                    }
-                }
+            Optional<Object> coordinator = FlinkInternals.sourceCoordinator(context);
+            if (coordinator.isPresent()) {
+                reset(coordinator.get(), subtask);
             }
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             LOG.warn(
@@ -46,13 +35,7 @@ final class AlignmentResetter {
         }
     }
 
-    private static void reset(Object wrapper, SplitEnumeratorContext<?> context, int subtask)
-            throws ReflectiveOperationException {
-        Object coordinator = read(wrapper, "internalCoordinator");
-        // A global failover may be replacing the coordinator.
-        if (coordinator == null || !context.equals(read(coordinator, "context"))) {
-            return;
-        }
+    private static void reset(Object coordinator, int subtask) throws ReflectiveOperationException {
         Map<?, ?> watermarks = (Map<?, ?>) read(read(coordinator, "combinedWatermark"), "watermarks");
         if (watermarks.containsKey(subtask)) {
             // An idle subtask reports the same, and Flink updates the group's watermark.

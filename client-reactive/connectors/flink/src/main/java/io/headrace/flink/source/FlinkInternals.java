@@ -4,10 +4,12 @@ package io.headrace.flink.source;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
 import org.apache.flink.runtime.checkpoint.CheckpointCoordinator;
 import org.apache.flink.runtime.executiongraph.ExecutionJobVertex;
 import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
+import org.apache.flink.runtime.operators.coordination.OperatorCoordinatorHolder;
 
 /** Accesses the private members of Flink's classes in the JobManager. */
 final class FlinkInternals {
@@ -25,6 +27,25 @@ final class FlinkInternals {
     static List<ExecutionJobVertex> vertices(CheckpointCoordinator checkpoints) throws ReflectiveOperationException {
         return ((List<?>) read(read(checkpoints, "checkpointPlanCalculator"), "jobVerticesInTopologyOrder"))
                 .stream().map(ExecutionJobVertex.class::cast).toList();
+    }
+
+    /** Returns the coordinator that runs a started enumerator. Empty in batch mode, or if a global failover is replacing it. */
+    static Optional<Object> sourceCoordinator(SplitEnumeratorContext<?> context) throws ReflectiveOperationException {
+        OperatorCoordinator.Context job = coordinatorContext(context);
+        CheckpointCoordinator checkpoints = job.getCheckpointCoordinator();
+        if (checkpoints == null) {
+            return Optional.empty();
+        }
+        OperatorCoordinatorHolder holder = vertices(checkpoints).stream()
+                .flatMap(vertex -> vertex.getOperatorCoordinators().stream())
+                .filter(candidate -> candidate.operatorId().equals(job.getOperatorId()))
+                .findFirst()
+                .orElseThrow();
+        // The public getter would wait for a failover, which waits for this thread.
+        Object coordinator = read(read(holder.coordinator(), "coordinator"), "internalCoordinator");
+        return coordinator != null && context.equals(read(coordinator, "context"))
+                ? Optional.of(coordinator)
+                : Optional.empty();
     }
 
     static Object read(Object owner, String name) throws ReflectiveOperationException {

@@ -298,9 +298,6 @@ public final class HeadraceSourceReader<T>
         } catch (Exception e) {
             throw new IOException("failed to close the source reader", e);
         } finally {
-            if (outputs != null) {
-                outputs.close();
-            }
             if (watermarks != null) {
                 watermarks.close();
             }

@@ -12,12 +12,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.flink.api.connector.source.Boundedness;
 import org.apache.flink.api.connector.source.SplitEnumeratorContext;
+import org.apache.flink.api.connector.source.SupportsSplitReassignmentOnRecovery;
 import org.apache.flink.runtime.checkpoint.CheckpointCoordinator;
 import org.apache.flink.runtime.execution.SuppressRestartsException;
 import org.apache.flink.runtime.executiongraph.ExecutionJobVertex;
 import org.apache.flink.runtime.jobgraph.DistributionPattern;
 import org.apache.flink.runtime.jobgraph.JobVertex;
 import org.apache.flink.runtime.operators.coordination.OperatorCoordinator;
+import org.apache.flink.runtime.source.coordinator.SourceCoordinatorContext;
 import org.apache.flink.streaming.api.datastream.AsyncDataStream;
 import org.apache.flink.streaming.api.graph.NonChainedOutput;
 import org.apache.flink.streaming.api.graph.StreamConfig;
@@ -85,6 +87,31 @@ final class JobInspector {
     }
 
     private JobInspector() {}
+
+    /**
+     * Checks that Flink will pass restored segments to the enumerator. It does so only if the outermost source asks for that.
+     *
+     * @throws SuppressRestartsException if the source is part of one that does not
+     */
+    static void checkEnclosingSource(SplitEnumeratorContext<?> context) {
+        if (!(context instanceof SourceCoordinatorContext) || !reassignsSplits(context)) {
+            throw new SuppressRestartsException(
+                    new IllegalStateException("the Headrace source is part of another source, such"
+                            + " as a HybridSource, in which it would skip the successors of restored segments; pass it to"
+                            + " fromSource directly, and combine it with other sources by union"));
+        }
+    }
+
+    private static boolean reassignsSplits(SplitEnumeratorContext<?> context) {
+        try {
+            Optional<Object> coordinator = FlinkInternals.sourceCoordinator(context);
+            return coordinator.isEmpty()
+                    || read(coordinator.get(), "source") instanceof SupportsSplitReassignmentOnRecovery;
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+            LOG.warn("Cannot check with this Flink version whether the source is part of another source", e);
+            return true;
+        }
+    }
 
     /**
      * Chooses the policy of a started enumerator, and logs how it limits the use of subtasks.

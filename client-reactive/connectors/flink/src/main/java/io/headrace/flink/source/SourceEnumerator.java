@@ -119,6 +119,7 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
 
     @Override
     public void start() {
+        JobInspector.checkEnclosingSource(context);
         SharedClient shared = SharedClient.of(settings.connection());
         client = shared;
         discoverer = new SplitDiscoverer(shared.client(), settings);

@@ -159,13 +159,6 @@ final class SplitOutputs<T> implements ReaderOutput<T> {
         multiplexer.onPeriodicEmit();
     }
 
-    /** Removes the hold, because a hybrid source passes the same output to its next reader. */
-    void close() {
-        if (multiplexer != null) {
-            multiplexer.unregisterOutput(HOLD);
-        }
-    }
-
     @Override
     public SourceOutput<T> createOutputForSplit(String split) {
         return output.createOutputForSplit(split);
