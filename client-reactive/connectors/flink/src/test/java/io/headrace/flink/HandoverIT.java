@@ -561,24 +561,36 @@ final class HandoverIT extends FlinkSourceTestBase {
         eventually(() -> watermark() == Long.MAX_VALUE);
     }
 
-    @Test
-    void keepsEventTimeBesideFinishedInputUntilPatternMatches() throws Exception {
+    private HeadraceSourceBuilder<String> pattern() {
+        return HeadraceSource.<String>builder()
+                .controller(server.controller())
+                .streamPattern(scope + "/matched.*")
+                .discoveryInterval(Duration.ofMillis(100))
+                .deserializer(new SimpleStringSchema());
+    }
+
+    @ParameterizedTest(name = "finished input and idle timeout {0}")
+    @ValueSource(booleans = {false, true})
+    void holdsBackEventTimeUntilPatternMatches(boolean isFinished) throws Exception {
         JobClient job = start(
-                HeadraceSource.<String>builder()
-                        .controller(server.controller())
-                        .streamPattern(scope + "/.*")
-                        .discoveryInterval(Duration.ofMillis(100))
-                        .deserializer(new SimpleStringSchema()),
-                inOrder(),
+                pattern(),
+                isFinished ? inOrder().withIdleness(Duration.ofMillis(100)) : inOrder(),
                 1,
                 settings(""),
-                HandoverIT::withFinishedInput);
+                isFinished ? HandoverIT::withFinishedInput : this::withInputAhead);
         savepoint(job);
 
-        write(createStream("a", 1), "0/10");
+        write(createStream("matched", 1), "0/10");
 
         eventually(() -> watermark() >= 9 && JobOutputCollector.records(scope).size() == 1);
         assertNoneLate();
+    }
+
+    @Test
+    void becomesIdleWithIdleTimeoutIfPatternMatchesNothing() throws Exception {
+        start(pattern(), inOrder().withIdleness(IDLE_TIMEOUT), 2, settings(""), this::withInputAhead);
+
+        eventually(() -> watermark() > 0);
     }
 
     /** While a subtask is idle, its next operator follows the other input, and cannot return to the source's time. */

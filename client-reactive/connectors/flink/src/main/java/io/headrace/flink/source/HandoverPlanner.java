@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *       back their watermarks until a checkpoint covers the events that were written to it meanwhile ({@link BacklogHold}).
  *       This also keeps a reader that was idle from catching up. Rules 2 and 4 treat its segments as idle until a checkpoint after the hold.
  *   <li>While the job's {@link Idleness} allows no reader to become idle, all of them follow the slowest active segment. If there is none, they
- *       advance to the highest watermark, as Flink does once all inputs are idle.
+ *       advance to the highest watermark, as Flink does once all inputs are idle. Without an idle timeout, a source that awaits its next stream is not idle either.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -66,6 +66,8 @@ final class HandoverPlanner {
 
     /** Whether the readers' latest holds follow rule 4. */
     private boolean isHoldingForBacklog;
+
+    private boolean hasIdleTimeout;
 
     HandoverPlanner(SegmentLedger ledger, Map<String, LedgerEntry> entries) {
         this.ledger = ledger;
@@ -100,6 +102,10 @@ final class HandoverPlanner {
                 entry.backlog = null; // no event is in flight
             }
         });
+    }
+
+    void onIdleTimeoutConfigured() {
+        hasIdleTimeout = true;
     }
 
     void onFlushRequested(int reader) {
@@ -362,11 +368,14 @@ final class HandoverPlanner {
 
     /** Returns whether rule 5 allows a reader to become idle. */
     private boolean isIdlenessAllowed() {
-        return switch (ledger.policy().idleness()) {
+        HandoverPolicy policy = ledger.policy();
+        if (policy.discoversStreams() && ledger.isDone()) {
+            return hasIdleTimeout && policy.idleness() != Idleness.AT_END;
+        }
+        return switch (policy.idleness()) {
             case PER_SUBTASK -> true;
             case PER_SOURCE -> entries.values().stream().allMatch(entry -> entry.isIdle || entry.isResolved());
             case AT_END -> ledger.isDone();
-            case NEVER -> false;
         };
     }
 

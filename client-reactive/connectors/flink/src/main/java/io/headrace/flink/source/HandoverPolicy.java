@@ -7,11 +7,13 @@ package io.headrace.flink.source;
  * @param mayMove whether a successor may go to a subtask that has read none of its predecessors
  * @param buffersEvents whether an operator keeps a subtask's last events until the next watermark or checkpoint, even if the
  *     subtask becomes idle
+ * @param discoversStreams whether another stream can appear after all known ones have ended
  */
-record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents, Idleness idleness) {
+record HandoverPolicy(
+        KeyOrder keyOrder, boolean mayMove, boolean buffersEvents, Idleness idleness, boolean discoversStreams) {
 
     HandoverPolicy(KeyOrder keyOrder, boolean mayMove) {
-        this(keyOrder, mayMove, false, Idleness.PER_SUBTASK);
+        this(keyOrder, mayMove, false, Idleness.PER_SUBTASK, false);
     }
 
     /** How the source keeps a successor's events from overtaking those of its predecessors. */
@@ -33,9 +35,7 @@ record HandoverPolicy(KeyOrder keyOrder, boolean mayMove, boolean buffersEvents,
         PER_SUBTASK,
         /** Only with all other subtasks, because it meets another input before it meets them. */
         PER_SOURCE,
-        /** Only once all streams have ended, because the source meets an input that can finish, whose final watermark ends event time. */
-        AT_END,
-        /** Like {@link #AT_END}, for a source that can always discover another stream. */
-        NEVER
+        /** Only once no event can follow, because the source meets an input that can finish, whose final watermark ends event time. */
+        AT_END
     }
 }

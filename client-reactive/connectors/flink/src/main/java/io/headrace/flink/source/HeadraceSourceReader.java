@@ -133,6 +133,9 @@ public final class HeadraceSourceReader<T>
         if (outputs == null) {
             outputs = new SplitOutputs<>(currentOutput, this::saveFinalWatermark);
             outputs.onStop(this::onStop);
+            if (outputs.idleTimeoutNanos() > 0) {
+                context.sendSourceEventToCoordinator(new IdleTimeoutConfigured());
+            }
         }
         holds.check(open.values(), outputs);
         InputStatus status = super.pollNext(outputs);

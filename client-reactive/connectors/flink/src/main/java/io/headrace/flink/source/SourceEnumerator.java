@@ -461,6 +461,8 @@ public final class SourceEnumerator implements SplitEnumerator<SegmentSplit, Sou
             }
             ledger.handovers().onFlushRequested(subtask);
             scheduleAssignment();
+        } else if (event instanceof IdleTimeoutConfigured) {
+            ledger.handovers().onIdleTimeoutConfigured();
         } else if (event instanceof CheckpointPositionsEvent positions) {
             cuts.add(subtask, positions);
         } else if (event instanceof SubtaskClosing && !finishedSubtasks.contains(subtask)) {

@@ -235,9 +235,13 @@ final class HandoverSimulation {
                 .collect(Collectors.toCollection(ArrayList::new));
         minPauseSteps = isMostlyIdle ? random.nextInt(4) * 300 : 0;
         order = random.nextInt(4) == 0 ? KeyOrder.values()[random.nextInt(3)] : KeyOrder.BY_CHECKPOINT;
-        Idleness idleness = random.nextInt(3) == 0 ? Idleness.values()[1 + random.nextInt(3)] : Idleness.PER_SUBTASK;
+        Idleness idleness = random.nextInt(3) == 0 ? Idleness.values()[1 + random.nextInt(2)] : Idleness.PER_SUBTASK;
         ledger.setPolicy(new HandoverPolicy(
-                order, order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0, buffersEvents, idleness));
+                order,
+                order != KeyOrder.BY_SUBTASK && random.nextInt(4) > 0,
+                buffersEvents,
+                idleness,
+                random.nextBoolean()));
         int parallelism = (isMostlyIdle ? 5 : 2) + random.nextInt(4);
         valve = new StatusWatermarkValve(parallelism);
         int width = isMostlyIdle ? 1 : CELLS;
