@@ -2,6 +2,7 @@
 package io.headrace.verticles.gateway;
 
 import io.headrace.formats.ProblemException;
+import io.headrace.platform.LogLimiter;
 import io.headrace.security.AccessService;
 import io.headrace.security.LoginFailedException;
 import io.headrace.security.Principal;
@@ -14,12 +15,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
 
 /**
  * Revokes ticket subjects, and ends the tickets and sessions that the {@link LogoutStore} lists. Confined to the event
  * loop of one gateway instance.
  */
 final class LogoutMonitor implements PermissionWatcher.Monitor {
+    private static final LogLimiter LOG = new LogLimiter(LoggerFactory.getLogger(LogoutMonitor.class), 1);
+
     /** Bounds the growth of the store that one caller can cause through one node. */
     static final int MAX_REVOCATIONS_PER_HOUR = 10_000;
 
@@ -57,7 +61,7 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
         // The block is written first and read last, so a concurrent ticket is either refused or revoked.
         Future<?> blocked = blockMillis == 0 ? Future.succeededFuture() : write(subject.blockKey(), now + blockMillis);
         return blocked.compose(done -> write(subject.revocationKey(), end))
-                .recover(cause -> unavailable("revoke tickets"));
+                .recover(cause -> unavailable("revoke tickets", cause));
     }
 
     /** Returns the last revocation for a new ticket. Fails with {@link ProblemException} if the subject is blocked. */
@@ -75,7 +79,7 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
     }
 
     private Future<Long> readToIssue(UUID key) {
-        return read(key).recover(cause -> unavailable("issue a ticket"));
+        return read(key).recover(cause -> unavailable("issue a ticket", cause));
     }
 
     private Future<Void> requireElapsed(long blockEndMillis) {
@@ -92,7 +96,7 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
             return Future.succeededFuture();
         }
         return entries.get(holder.ticketSubject().revocationKey())
-                .recover(cause -> unavailable("verify the ticket"))
+                .recover(cause -> unavailable("verify the ticket", cause))
                 .compose(revocation -> holder.isRevokedBy(revocation)
                         ? Future.failedFuture(holder.loginError("ticket was revoked; obtain a new ticket"))
                         : Future.succeededFuture());
@@ -143,7 +147,8 @@ final class LogoutMonitor implements PermissionWatcher.Monitor {
                 .mapEmpty();
     }
 
-    private static <T> Future<T> unavailable(String action) {
+    private static <T> Future<T> unavailable(String action, Throwable cause) {
+        LOG.warn("Cannot {}, because the list of revocations is unavailable: {}", action, cause.toString());
         return Future.failedFuture(new ProblemException(
                 503, "cannot " + action + " while the list of revocations is unavailable; retry later"));
     }

@@ -249,7 +249,7 @@ final class IsolationFixture implements AutoCloseable {
     private String send(HttpRequest.Builder request) throws Exception {
         HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());
         assertThat(response.statusCode())
-                .as("%s: %s", response, response.body())
+                .as(() -> response + ": " + response.body() + server)
                 .isLessThan(300);
         return response.body();
     }
