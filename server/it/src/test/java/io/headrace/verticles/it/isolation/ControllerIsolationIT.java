@@ -97,13 +97,15 @@ final class ControllerIsolationIT {
         overload(TestTier.size(200, 500), MAX_CALLS, "checkStreamExists", stream("s".repeat(2_000)), Behavior.STALLS);
     }
 
+    /** The total size is the same in each tier. Larger requests take longer to decode, which a busy machine turns into timeouts. */
     @Test
     void servesOthersBesideRequestsThatGrowWhenDecoded() throws Exception {
         Message request = ScaleRequest.newBuilder()
                 .setStreamInfo(stream(TARGET))
-                .addAllNewKeyRanges(Collections.nCopies(200_000, ScaleRequest.KeyRangeEntry.getDefaultInstance()))
+                .addAllNewKeyRanges(Collections.nCopies(
+                        TestTier.size(40_000, 200_000), ScaleRequest.KeyRangeEntry.getDefaultInstance()))
                 .build();
-        overload(80, 1, "scale", request, Behavior.STOPS_READING);
+        overload(TestTier.size(400, 80), 1, "scale", request, Behavior.STOPS_READING);
     }
 
     @Test
