@@ -24,11 +24,12 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that browser and server resource usage stays bounded while the console is left open. */
 @Tag("long")
+@Tag("scaled")
 final class ConsoleResourceUsageIT {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleResourceUsageIT.class);
-    private static final int LOADS = 10;
+    private static final int LOADS = TestTier.size(2, 10);
     private static final int MAX_REQUESTS = 12;
-    private static final int HOURS = Integer.getInteger("headrace.hours", TestTier.size(1, 4));
+    private static final int HOURS = Integer.getInteger("headrace.hours", 4);
     private static final int STEPS_PER_HOUR = 10;
 
     /** Warm-up period, after which the last-hour chart is full and hot code is compiled. */
@@ -75,7 +76,7 @@ final class ConsoleResourceUsageIT {
 
     /** Set {@code -Dheadrace.hours=22} to simulate a full day. */
     @Test
-    @Tag("scaled")
+    @Tag("soak")
     void keepsMemoryUsageStable() throws Exception {
         page.awaitText("Healthy");
         page.reloadWith("day.js");

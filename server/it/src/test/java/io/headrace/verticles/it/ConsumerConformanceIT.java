@@ -30,6 +30,7 @@ import io.headrace.testkit.process.ReadyLine;
 import io.headrace.testkit.process.ServerProcess;
 import io.headrace.testkit.runner.TestTier;
 import io.headrace.verticles.it.ExampleConsumers.Kind;
+import io.reactivex.rxjava3.core.Completable;
 import io.reactivex.rxjava3.core.Flowable;
 import io.reactivex.rxjava3.core.Single;
 import io.reactivex.rxjava3.observers.TestObserver;
@@ -75,6 +76,7 @@ final class ConsumerConformanceIT {
     private static final int SEGMENTS = 2;
     private static final int VERSIONS = 4;
     private static final int PRODUCTS_PER_BATCH = 5;
+    private static final int MAX_PRODUCTS_BEHIND = 60;
 
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final Map<Kind, Queue<AutoCloseable>> members = new EnumMap<>(Kind.class);
@@ -213,7 +215,7 @@ final class ConsumerConformanceIT {
         EventWriter<String> writer = operator.writer(PRICES, Serializers.utf8());
         TestObserver<Void> writing = Single.defer(() -> writer.writeBatch(nextBatch()))
                 .ignoreElement()
-                .delay(250, TimeUnit.MILLISECONDS)
+                .andThen(Completable.defer(() -> Completable.timer(pauseMillis(), TimeUnit.MILLISECONDS)))
                 .repeatUntil(isOver::get)
                 .andThen(writer.close())
                 .test();
@@ -223,6 +225,13 @@ final class ConsumerConformanceIT {
         awaitProgress();
         isOver.set(true);
         writing.await().assertComplete();
+    }
+
+    /** At a fixed rate, the backlog on a slow machine would grow with each scenario, and make the next one take longer. */
+    private long pauseMillis() {
+        boolean isBehind = consumers.tables.values().stream()
+                .anyMatch(table -> expected.size() - table.rows.size() > MAX_PRODUCTS_BEHIND);
+        return isBehind ? 3_000 : 250;
     }
 
     private void checkTable(Kind kind, String scenario, boolean mayRepeat) {
