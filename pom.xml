@@ -5,7 +5,7 @@
 
   <groupId>io.headrace</groupId>
   <artifactId>headrace-parent</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>Headrace</name>
   <description>A streaming store: durable, ordered, elastic, tiered, and wire-compatible with Pravega clients.</description>
@@ -74,7 +74,7 @@
     <!-- Set by the coverage profile. -->
     <test.agent/>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2027-01-02T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-10T00:00:00Z</project.build.outputTimestamp>
 
     <netty.version>4.2.22.Final</netty.version>
     <vertx.version>5.2.3</vertx.version>

@@ -10,7 +10,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <headrace.version>0.5.0-SNAPSHOT</headrace.version>
+    <headrace.version>0.5.0</headrace.version>
   </properties>
 
   <dependencyManagement>
